@@ -16,8 +16,8 @@ import java.util.concurrent.CountDownLatch;
 
 /**
  * Prepares the libraries of the client on a second core. While Picocli parses the arguments, it initializes them; the
- * command must wait for that, because two threads that initialize the same classes can deadlock. While the command runs,
- * it only loads classes, which is safe. It opens no connection.
+ * command must wait for that, because two threads that initialize the same classes can deadlock. While the command
+ * runs, it only loads classes, which is safe. It opens no connection.
  */
 final class ClientPreload implements Runnable {
     private final CountDownLatch initialized = new CountDownLatch(1);
@@ -66,7 +66,9 @@ final class ClientPreload implements Runnable {
         }
     }
 
-    /** Loads the classes of a list that the launcher made with the class data archive, in the order of their first use. */
+    /**
+     * Loads the classes of a list that the launcher made with the class data archive, in the order of their first use.
+     */
     private static void load(Path list) {
         List<String> names;
         try {
@@ -84,8 +86,8 @@ final class ClientPreload implements Runnable {
     }
 
     /**
-     * In Docker or Kubernetes a name comes and goes with its process, and the JVM would remember a result for 30 s and a
-     * failure for 10 s. It reads these properties before its first lookup.
+     * In Docker or Kubernetes a name comes and goes with its process, and the JVM would remember a result for 30 s and
+     * a failure for 10 s. It reads these properties before its first lookup.
      */
     static void shortenNameCache() {
         Security.setProperty("networkaddress.cache.ttl", System.getProperty("sun.net.inetaddr.ttl", "5"));

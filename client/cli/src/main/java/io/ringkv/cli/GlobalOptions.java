@@ -13,8 +13,8 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Lets the options of the root command stand before or between the words of a command, by moving them behind those
- * words. An option that the command lacks is dropped if it stood before the first word, so that an alias with {@code
- * --endpoints} also works for {@code version}. Stateless.
+ * words. An option that the command lacks is dropped if it stood before the first word, so that an alias with
+ * {@code --endpoints} also works for {@code version}. Stateless.
  */
 final class GlobalOptions implements IParameterPreprocessor {
 

@@ -32,8 +32,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 
 /**
- * The keys of some prefixes, on all shards, as they were at one instant while the snapshot was being opened. It holds no lock and never
- * conflicts. A read fails with HISTORY_GONE rather than show another state, and throws INVALID_ARGUMENT if it leaves the prefixes.
+ * The keys of some prefixes, on all shards, as they were at one instant while the snapshot was being opened. It holds
+ * no lock and never conflicts. A read fails with HISTORY_GONE rather than show another state, and throws
+ * INVALID_ARGUMENT if it leaves the prefixes.
  *
  * <p>Until it is closed, the client asks the shards to keep the values that have been replaced since. Thread-safe.
  */
@@ -52,8 +53,8 @@ public final class AsyncSnapshot implements AutoCloseable {
         BRIEF,
         UNDO,
         /**
-         * An undo's own writes can push the deletions that it has not read yet out of the history. Its pin therefore outlasts an
-         * interruption, so that the undo can be repeated.
+         * An undo's own writes can push the deletions that it has not read yet out of the history. Its pin therefore
+         * outlasts an interruption, so that the undo can be repeated.
          */
         WRITING_UNDO;
 
@@ -244,7 +245,10 @@ public final class AsyncSnapshot implements AutoCloseable {
         });
     }
 
-    /** Ends the automatic renewals, so that only the {@link #id} needs to be kept. The snapshot stays readable as long as the shards keep its history. */
+    /**
+     * Ends the automatic renewals, so that only the {@link #id} needs to be kept. The snapshot stays readable as long
+     * as the shards keep its history.
+     */
     public AsyncSnapshot detach() {
         if (kind == Kind.BRIEF && !detached) {
             // A detached snapshot might never be released, so it relies on ordinary history instead of one of the few
@@ -318,13 +322,19 @@ public final class AsyncSnapshot implements AutoCloseable {
                 });
     }
 
-    /** After the first renewal: how long ago an undo that has not finished has set the pin which this one has taken over. */
+    /**
+     * After the first renewal: how long ago an undo that has not finished has set the pin which this one has taken
+     * over.
+     */
     OptionalLong unfinishedMillis() {
         long number = largestPinNumber.get();
         return number < 2 ? OptionalLong.empty() : OptionalLong.of(number - 2);
     }
 
-    /** Like {@link #release}, but waits unless it runs on an event loop, and ignores failures: a pin lapses after a minute. */
+    /**
+     * Like {@link #release}, but waits unless it runs on an event loop, and ignores failures: a pin lapses after a
+     * minute.
+     */
     @Override
     public void close() {
         Calls.finish(release());

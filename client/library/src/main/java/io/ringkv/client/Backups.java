@@ -41,8 +41,9 @@ public final class Backups {
     private Backups() {}
 
     /**
-     * Writes one consistent state of the whole cluster to a directory. Writes pause briefly at the start. A restored cluster
-     * lacks the keys that are attached to a lease, and a keyspace that is deleted before it has been read. After a failure, the files that were written are removed.
+     * Writes one consistent state of the whole cluster to a directory. Writes pause briefly at the start. A restored
+     * cluster lacks the keys that are attached to a lease, and a keyspace that is deleted before it has been read.
+     * After a failure, the files that were written are removed.
      *
      * @param directory must be empty or absent
      * @param timeout of taking the cut, and of each request; not of the whole backup
@@ -53,8 +54,8 @@ public final class Backups {
     }
 
     /**
-     * Like {@link #create}, but stores only what has changed since an earlier backup of the same cluster. Checking and restoring the new
-     * backup needs that one, and all that it builds on.
+     * Like {@link #create}, but stores only what has changed since an earlier backup of the same cluster. Checking and
+     * restoring the new backup needs that one, and all that it builds on.
      */
     public static Summary createIncremental(RingKvClient client, Path directory, Path base, Duration timeout) {
         return write(client, directory, Objects.requireNonNull(base, "base"), timeout);
@@ -71,8 +72,8 @@ public final class Backups {
     /**
      * Reads every file of a backup, and of those that it builds on, and compares it with the manifest.
      *
-     * @throws RingKvException {@code BACKUP_INCOMPLETE}, {@code BACKUP_DAMAGED} or {@code
-     *     BACKUP_UNSUPPORTED}, which names the file
+     * @throws RingKvException {@code BACKUP_INCOMPLETE}, {@code BACKUP_DAMAGED} or {@code BACKUP_UNSUPPORTED}, which
+     *     names the file
      */
     public static Summary check(Path directory) {
         Manifest manifest = Backup.check(directory, Progress.NONE).manifest();

@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A list of writes that are applied atomically. All keys must belong to one shard; a common hash tag, such as
- * <code>{user1}</code>, guarantees that. Each operation sees the effects of the ones before it. Immutable.
+ * A list of writes that are applied atomically. All keys must belong to one shard; a common hash tag, such as <code>
+ * {user1}</code>, guarantees that. Each operation sees the effects of the ones before it. Immutable.
  */
 public final class Batch {
 

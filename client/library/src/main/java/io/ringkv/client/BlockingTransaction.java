@@ -40,7 +40,9 @@ public final class BlockingTransaction {
         return BlockingRingKvClient.await(mayBlock().getEntry(key, withValue), ErrorCode.UNAVAILABLE);
     }
 
-    /** Reads a range, as changed by this transaction's own writes. No key can appear in it unnoticed before the commit. */
+    /**
+     * Reads a range, as changed by this transaction's own writes. No key can appear in it unnoticed before the commit.
+     */
     public List<KeyValue> scan(ScanRequest request) {
         return BlockingRingKvClient.await(mayBlock().scan(request), ErrorCode.UNAVAILABLE);
     }

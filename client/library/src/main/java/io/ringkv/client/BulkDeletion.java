@@ -24,7 +24,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * One run of {@link RingKvClient#deleteAll}, for a caller that also wants to know whether it can be undone. Thread-safe.
+ * One run of {@link RingKvClient#deleteAll}, for a caller that also wants to know whether it can be undone.
+ * Thread-safe.
  *
  * <pre>{@code
  * BulkDeletion deletion = BulkDeletion.start(client, ScanRequest.prefix("cart/"));
@@ -63,7 +64,10 @@ public final class BulkDeletion {
         return start(client, keys, 0);
     }
 
-    /** Once {@link #deleted} has completed: deletes a further range under the same id, so that one undo brings back both. */
+    /**
+     * Once {@link #deleted} has completed: deletes a further range under the same id, so that one undo brings back
+     * both.
+     */
     public BulkDeletion thenDelete(ScanRequest more) {
         return start(client, more, id);
     }
@@ -92,7 +96,9 @@ public final class BulkDeletion {
         return mayHaveDeleted;
     }
 
-    /** Once {@link #deleted} has completed: whether the deletion can be undone. After a failure it has at most the id. */
+    /**
+     * Once {@link #deleted} has completed: whether the deletion can be undone. After a failure it has at most the id.
+     */
     public UndoOffer undoOffer() {
         return offer;
     }

@@ -7,8 +7,8 @@ import io.ringkv.common.limit.LimitChecks;
 import java.util.Optional;
 
 /**
- * The options of a client's cache for {@code get}; see docs/guide/cache.md. Immutable; each {@code with} method returns a modified
- * copy.
+ * The options of a client's cache for {@code get}; see docs/guide/cache.md. Immutable; each {@code with} method returns
+ * a modified copy.
  *
  * @param watchedPrefix the keys that are watched; empty in validated mode
  * @param sets the number of sets, 1 to 2^24; default 1024
@@ -40,16 +40,16 @@ public record CacheOptions(Optional<Bytes> watchedPrefix, int sets, int ways, lo
     }
 
     /**
-     * Every get goes to a server, which omits the value if the cached one is current. This saves bytes, not the round trip,
-     * and changes no guarantee.
+     * Every get goes to a server, which omits the value if the cached one is current. This saves bytes, not the round
+     * trip, and changes no guarantee.
      */
     public static CacheOptions validated() {
         return new CacheOptions(Optional.empty(), 1024, 8, 64L << 20);
     }
 
     /**
-     * Like {@link #validated}, but a {@link Consistency#STALE} get of a cached key with this prefix needs no round trip. A
-     * watch evicts the keys that change. The empty prefix watches all keys.
+     * Like {@link #validated}, but a {@link Consistency#STALE} get of a cached key with this prefix needs no round
+     * trip. A watch evicts the keys that change. The empty prefix watches all keys.
      */
     public static CacheOptions watched(Bytes prefix) {
         CacheOptions defaults = validated();

@@ -135,8 +135,8 @@ final class Calls implements ShardCalls {
     }
 
     /**
-     * Runs a step for each shard's part of some tokens, in parallel, and joins the results. A part whose step fails with RANGE_CHANGED
-     * is divided and run again; the other parts are not repeated.
+     * Runs a step for each shard's part of some tokens, in parallel, and joins the results. A part whose step fails
+     * with RANGE_CHANGED is divided and run again; the other parts are not repeated.
      *
      * @param tokens one token, the full circle, or the range that a shard has or had
      */
@@ -298,7 +298,9 @@ final class Calls implements ShardCalls {
         };
     }
 
-    /** Waits for a cleanup, unless this is an event loop. Its failure is ignored, because a lease cleans up in the end. */
+    /**
+     * Waits for a cleanup, unless this is an event loop. Its failure is ignored, because a lease cleans up in the end.
+     */
     static void finish(CompletableFuture<?> cleanup) {
         if (CallbackThreads.mayBlock()) {
             cleanup.handle((result, failure) -> true).join();

@@ -113,7 +113,9 @@ final class ClientCache {
         });
     }
 
-    /** A get under the watched prefix reflects the client's own writes, even if the cache or the watch cannot answer it. */
+    /**
+     * A get under the watched prefix reflects the client's own writes, even if the cache or the watch cannot answer it.
+     */
     Consistency levelAtServer(Bytes key, Consistency requested) {
         return requested == Consistency.STALE
                         && watchedPrefix.filter(key::startsWith).isPresent()

@@ -49,7 +49,9 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
     private final @Nullable ClientCache cache;
     private final BlockingRingKvClient blocking = new BlockingRingKvClient(this);
 
-    /** A client without a cache. A view for another user must be one, because cached entries are not checked for rights. */
+    /**
+     * A client without a cache. A view for another user must be one, because cached entries are not checked for rights.
+     */
     ClusterClient(ClientCore core) {
         this(new Calls(core, null), null);
     }

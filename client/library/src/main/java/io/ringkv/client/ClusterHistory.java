@@ -20,8 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads earlier values of keys. A shard keeps history while it is watched and for an hour afterwards, while it is backed up, or
- * always after {@link #configure}. Revisions of different shards do not compare. Thread-safe.
+ * Reads earlier values of keys. A shard keeps history while it is watched and for an hour afterwards, while it is
+ * backed up, or always after {@link #configure}. Revisions of different shards do not compare. Thread-safe.
  */
 public final class ClusterHistory {
     private static final Duration KEEP_MAX = Duration.ofMillis(Limits.MAX_HISTORY_MILLIS);

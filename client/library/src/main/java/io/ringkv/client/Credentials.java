@@ -24,7 +24,8 @@ public final class Credentials {
     /**
      * Signs in with a password.
      *
-     * @throws RingKvException INVALID_ARGUMENT if the name is empty or has a colon, or the password is empty or too long
+     * @throws RingKvException INVALID_ARGUMENT if the name is empty or has a colon, or the password is empty or too
+     *     long
      */
     public static Credentials password(String user, String password) {
         if (user.isEmpty() || user.contains(":")) {

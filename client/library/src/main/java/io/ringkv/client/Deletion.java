@@ -39,8 +39,8 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
 /**
- * Deleted keys that can be brought back as long as the shards have them in their history: those of one bulk deletion, or all with a prefix.
- * The methods block. Thread-safe.
+ * Deleted keys that can be brought back as long as the shards have them in their history: those of one bulk deletion,
+ * or all with a prefix. The methods block. Thread-safe.
  */
 public final class Deletion {
     /** What {@link #undo} has done with a deleted key. */
@@ -78,7 +78,10 @@ public final class Deletion {
         this.isAllRetained = isAllRetained;
     }
 
-    /** Whether the history of each shard has room for its keys of a range. Reads the keys if a shard has more data than room. */
+    /**
+     * Whether the history of each shard has room for its keys of a range. Reads the keys if a shard has more data than
+     * room.
+     */
     public static boolean fitsHistory(RingKvClient client, ScanRequest keys) {
         ShardMap map = client.blocking().shardMap();
         Map<ShardId, Long> room = new HashMap<>();
@@ -115,8 +118,8 @@ public final class Deletion {
     }
 
     /**
-     * Lists the bulk deletions whose ranges overlap a prefix and that the user may read, oldest first. For an admin, the empty prefix
-     * includes those in keyspaces. Needs feature level 6.
+     * Lists the bulk deletions whose ranges overlap a prefix and that the user may read, oldest first. For an admin,
+     * the empty prefix includes those in keyspaces. Needs feature level 6.
      *
      * @param ageMax leaves out those that ended longer ago
      */
@@ -135,19 +138,26 @@ public final class Deletion {
     }
 
     /**
-     * Makes the shards keep deletions, and returns all with a prefix from now on, by any client. The timeout is that of each request. Needs
-     * feature level 5. From level 6, {@link BulkDeletion} gives an id that has exactly the keys of one deletion.
+     * Makes the shards keep deletions, and returns all with a prefix from now on, by any client. The timeout is that of
+     * each request. Needs feature level 5. From level 6, {@link BulkDeletion} gives an id that has exactly the keys of
+     * one deletion.
      */
     public static Deletion begin(RingKvClient client, Bytes prefix, Duration timeout) {
         return new Deletion(none(client, prefix, timeout).fromNow(), 0, false);
     }
 
-    /** Returns all deletions with a prefix that the shards have in their history, including those of single keys. Needs feature level 5. */
+    /**
+     * Returns all deletions with a prefix that the shards have in their history, including those of single keys. Needs
+     * feature level 5.
+     */
     public static Deletion retained(RingKvClient client, Bytes prefix, Duration timeout) {
         return new Deletion(none(client, prefix, timeout).retained(), 0, true);
     }
 
-    /** Returns the deletion with the id of an {@link UndoOffer}, a {@link DeletionRecord} or {@link #id}, or throws CURSOR_INVALID. */
+    /**
+     * Returns the deletion with the id of an {@link UndoOffer}, a {@link DeletionRecord} or {@link #id}, or throws
+     * CURSOR_INVALID.
+     */
     public static Deletion of(RingKvClient client, String id, Duration timeout) {
         OptionalLong recorded = DeletionIds.parse(id);
         if (recorded.isPresent()) {
@@ -215,13 +225,15 @@ public final class Deletion {
     /**
      * Brings back the deleted keys, one by one. It never overwrites a key, and is safe to repeat after any failure.
      *
-     * @param ageMax ignores keys that were deleted longer ago. In the repetition of an undo that has failed within the last hour, it counts from the start of that one
+     * @param ageMax ignores keys that were deleted longer ago. In the repetition of an undo that has failed within the
+     *     last hour, it counts from the start of that one
      * @param dryRun whether to report the outcomes without writing; the right to use a lease is then not checked
-     * @param outcomes is told of each deleted key, on the calling thread. It is told of none if no shard has a record of the id
-     * @throws RingKvException HISTORY_GONE if the history lacks some of the keys. From feature level 6 the others have then been restored,
-     *     the message says why keys are missing, and the detail {@code missing} counts them. SAFETY_REFUSED, also in a dry run,
-     *     if a shard has too many pins, or if a keyspace could take only a part of the keys and would lose
-     *     the others from its history
+     * @param outcomes is told of each deleted key, on the calling thread. It is told of none if no shard has a record
+     *     of the id
+     * @throws RingKvException HISTORY_GONE if the history lacks some of the keys. From feature level 6 the others have
+     *     then been restored, the message says why keys are missing, and the detail {@code missing} counts them.
+     *     SAFETY_REFUSED, also in a dry run, if a shard has too many pins, or if a keyspace could take only a part of
+     *     the keys and would lose the others from its history
      */
     public void undo(Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
         int level = levelOf(calls, timeout);
@@ -247,7 +259,10 @@ public final class Deletion {
         }
     }
 
-    /** Reads only the revisions of the deletion's steps, and compares the keys that it finds there with the recorded number. */
+    /**
+     * Reads only the revisions of the deletion's steps, and compares the keys that it finds there with the recorded
+     * number.
+     */
     private void undoSteps(DeletionSteps steps, Undeletion run) {
         // If a shard has just dropped a step, the other steps are still restored.
         window.with(firstKeptSteps(steps)).whilePinned(id, run, AsyncSnapshot::renewWhatIsKept, () -> {

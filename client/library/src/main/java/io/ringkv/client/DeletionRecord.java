@@ -7,7 +7,8 @@ import java.time.Instant;
  * What the shards have recorded of a bulk deletion in one range. A transaction may have several ranges under one id.
  *
  * @param user empty if it had no credentials, or if the reader may not read its whole range
- * @param keyspace empty for native keys. A keyspace keeps deleted keys until it is compacted, so {@code undoableFor} is zero
+ * @param keyspace empty for native keys. A keyspace keeps deleted keys until it is compacted, so {@code undoableFor} is
+ *     zero
  * @param keys -1 for a deletion in a keyspace that was too large to count at once, and likewise {@code missingKeys}
  * @param end exclusive; empty if the range has no upper bound
  * @param time when it began, by the clock of a shard's leader

@@ -23,7 +23,10 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** What the shards have recorded of bulk deletions, as DELETIONS returns it. Both halves of a split have the steps of their parent. */
+/**
+ * What the shards have recorded of bulk deletions, as DELETIONS returns it. Both halves of a split have the steps of
+ * their parent.
+ */
 record DeletionSteps(List<Shard> shards) {
     /** Covers the time between a step's entry and the start of the clock with which its client measures its age. */
     private static final long AGE_SLACK_MILLIS = 2_000;

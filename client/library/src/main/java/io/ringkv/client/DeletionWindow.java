@@ -21,8 +21,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * All deletions with a prefix between two revisions of each shard. It serves an undo by prefix, and the ids that release 0.5 has printed,
- * which have the form of a snapshot's id. The methods block.
+ * All deletions with a prefix between two revisions of each shard. It serves an undo by prefix, and the ids that
+ * release 0.5 has printed, which have the form of a snapshot's id. The methods block.
  */
 final class DeletionWindow {
     /** All deletions of a user share one pin, so that a series of them leaves the others to snapshots. */
@@ -79,7 +79,10 @@ final class DeletionWindow {
                 .toList());
     }
 
-    /** The floor of a busy shard rises all the time, so each further attempt starts ahead of it by as much as it has risen. */
+    /**
+     * The floor of a busy shard rises all the time, so each further attempt starts ahead of it by as much as it has
+     * risen.
+     */
     private Stream<Point> pinOldest(Position shard, long firstFloor) {
         long after = 2 * shard.history.getFloor() - firstFloor;
         if (after >= shard.revision) {
@@ -134,8 +137,8 @@ final class DeletionWindow {
     }
 
     /**
-     * Keeps the window in the history while an undo runs, which may take longer than the history would last. The pin stands before the
-     * first write, and stays after a failure.
+     * Keeps the window in the history while an undo runs, which may take longer than the history would last. The pin
+     * stands before the first write, and stays after a failure.
      *
      * @param deletions identifies them. A repetition of the undo, or a dry run of it, so finds the pin of a failed one
      */

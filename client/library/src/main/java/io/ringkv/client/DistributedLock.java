@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * A lock that this client holds, or a leadership that it has won. It is a key with the lock's name that is attached to a
- * lease, so a get or a watch of that key shows the holder. Not reentrant. Thread-safe.
+ * A lock that this client holds, or a leadership that it has won. It is a key with the lock's name that is attached to
+ * a lease, so a get or a watch of that key shows the holder. Not reentrant. Thread-safe.
  */
 public final class DistributedLock implements AutoCloseable {
     private final RingKvClient client;
@@ -49,8 +49,8 @@ public final class DistributedLock implements AutoCloseable {
     }
 
     /**
-     * Releases the lock, and revokes its lease unless the caller supplied it. Fails with LOCK_LOST if the lock was no longer held;
-     * its successor is not affected.
+     * Releases the lock, and revokes its lease unless the caller supplied it. Fails with LOCK_LOST if the lock was no
+     * longer held; its successor is not affected.
      */
     public CompletableFuture<Void> release() {
         if (ownsLease) {

@@ -7,7 +7,10 @@ import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/** When a key is deleted. By default, a TTL or lease never ends early; it is late by the time for which its shard had no leader. */
+/**
+ * When a key is deleted. By default, a TTL or lease never ends early; it is late by the time for which its shard had no
+ * leader.
+ */
 public sealed interface Expiry {
     /** At a time of day, by the clock of the shard's leader, so that downtime counts. Needs feature level 3. */
     static Expiry at(Instant deadline) {

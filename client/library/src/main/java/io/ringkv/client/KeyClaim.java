@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The claim of one attempt of a transaction: its places in the lock queues of the leaders. A claim only keeps competitors away,
- * so an attempt goes on without one that it cannot get. Thread-safe.
+ * The claim of one attempt of a transaction: its places in the lock queues of the leaders. A claim only keeps
+ * competitors away, so an attempt goes on without one that it cannot get. Thread-safe.
  *
  * <p>Invariant: an attempt waits for a shard only while all that it has claimed are lower, so claims cannot deadlock.
  */
@@ -51,7 +51,8 @@ final class KeyClaim {
      * Waits for the keys, and completes with whether it got them all. Call it at most once.
      *
      * @param keys with true for those that are written
-     * @param spans one that holds a written key is claimed exclusively on all its shards, or two claimants would defeat each other
+     * @param spans one that holds a written key is claimed exclusively on all its shards, or two claimants would defeat
+     *     each other
      */
     CompletableFuture<Boolean> acquire(
             Map<Bytes, Boolean> keys, Collection<Span> spans, long holdMillis, Duration timeout) {

@@ -8,7 +8,8 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
 /**
  * The state and limits of a keyspace. {@link KeyspaceSettings} describes the limits.
  *
- * @param state {@code OPEN}, {@code MIRROR}, {@code FENCED} by a mirror's promotion, {@code LOADING} during an import or restore, or {@code DELETING}
+ * @param state {@code OPEN}, {@code MIRROR}, {@code FENCED} by a mirror's promotion, {@code LOADING} during an import
+ *     or restore, or {@code DELETING}
  * @param compactedRevision 0 before the first compaction
  * @param dataBytes the size of the current keys and values, which the quota limits
  * @param id differs each time that the name is created. A client certificate can be bound to it

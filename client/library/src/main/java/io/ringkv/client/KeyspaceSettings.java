@@ -10,8 +10,8 @@ import io.ringkv.rpc.support.Passwords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The limits and the root user that {@link Keyspaces} gives a keyspace. What is not set stays as it is, or gets its default. Immutable. A
- * value out of range throws {@code INVALID_ARGUMENT}.
+ * The limits and the root user that {@link Keyspaces} gives a keyspace. What is not set stays as it is, or gets its
+ * default. Immutable. A value out of range throws {@code INVALID_ARGUMENT}.
  */
 public final class KeyspaceSettings {
     private static final KeyspaceSettings DEFAULTS = new KeyspaceSettings(KeyspaceLimits.getDefaultInstance(), null);
@@ -72,7 +72,10 @@ public final class KeyspaceSettings {
         return with(limits.toBuilder().setRequestsPerSecond((int) within("maxRate", perSecond, 0, Integer.MAX_VALUE)));
     }
 
-    /** Gives the keyspace the user {@code root} with this password, and enables authentication in it. Needs feature level 6. */
+    /**
+     * Gives the keyspace the user {@code root} with this password, and enables authentication in it. Needs feature
+     * level 6.
+     */
     public KeyspaceSettings withRootPassword(String password) {
         if (Passwords.isEmpty(password) || password.length() > Credentials.PASSWORD_CHARS_MAX) {
             throw new RingKvException(

@@ -29,8 +29,9 @@ import java.util.function.BiConsumer;
 /**
  * Undoes what one revision of a keyspace has deleted, with ordinary transactions.
  *
- * <p>Invariant: a key is written only while it is absent, and only if the history had no later deletion of it just before its page was written.
- * The deleted values are pinned from before the first write to the last, and nothing is written unless {@link UndoRoom} allows all.
+ * <p>Invariant: a key is written only while it is absent, and only if the history had no later deletion of it just
+ * before its page was written. The deleted values are pinned from before the first write to the last, and nothing is
+ * written unless {@link UndoRoom} allows all.
  */
 final class KeyspaceUndeletion {
     private static final int KEYS_IN_FLIGHT = 64;
@@ -41,7 +42,10 @@ final class KeyspaceUndeletion {
     /** A pin lasts a minute, so several renewals may fail. */
     private static final long RENEWAL_MILLIS = 10_000;
 
-    /** The first put lets the keyspace trim the deletion, so the pin must outlast an interruption until somebody repeats the undo. */
+    /**
+     * The first put lets the keyspace trim the deletion, so the pin must outlast an interruption until somebody repeats
+     * the undo.
+     */
     private static final int UNFINISHED_PIN_MILLIS = 24 * 60 * 60_000;
 
     private static final Set<ErrorCode> GONE = Set.of(ErrorCode.HISTORY_GONE, ErrorCode.KEYSPACE_NOT_FOUND);

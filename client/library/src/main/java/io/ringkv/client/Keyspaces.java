@@ -39,8 +39,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Creates, limits, lists and deletes the keyspaces that the etcd port serves. It needs the role admin. Thread-safe.
  *
- * <p>Each method is idempotent. A call that has failed may have done a part of its work, and repeating it does the rest. A creation and a
- * deletion of one name must not run at the same time. The futures fail with a {@link RingKvException}.
+ * <p>Each method is idempotent. A call that has failed may have done a part of its work, and repeating it does the
+ * rest. A creation and a deletion of one name must not run at the same time. The futures fail with a
+ * {@link RingKvException}.
  */
 public final class Keyspaces {
     private static final Logger LOG = LoggerFactory.getLogger(Keyspaces.class);
@@ -78,9 +79,9 @@ public final class Keyspaces {
     }
 
     /**
-     * Creates a keyspace unless it exists, and gives it the settings. The root user is set first, so the keyspace never exists without
-     * it. A creation with a root user also removes the users that a deleted keyspace of this name has left.
-     * One without keeps them, and their protection. Grants that it has to revoke are logged as a warning.
+     * Creates a keyspace unless it exists, and gives it the settings. The root user is set first, so the keyspace never
+     * exists without it. A creation with a root user also removes the users that a deleted keyspace of this name has
+     * left. One without keeps them, and their protection. Grants that it has to revoke are logged as a warning.
      */
     public CompletableFuture<Creation> create(String name, KeyspaceSettings settings) {
         return change(name, settings, true);
@@ -106,8 +107,7 @@ public final class Keyspaces {
 
     /**
      * Deletes a keyspace with its keys, users, roles and the grants in it, and completes with whether it existed. The
-     * keys of a large one are removed in the
-     * background, and until then {@link #create} fails with {@code UNAVAILABLE}.
+     * keys of a large one are removed in the background, and until then {@link #create} fails with {@code UNAVAILABLE}.
      */
     public CompletableFuture<Boolean> delete(String name) {
         return with(
@@ -127,7 +127,10 @@ public final class Keyspaces {
                 .thenCompose(known -> work.apply(Shards.of(client).keyspace(name, TIMEOUT)));
     }
 
-    /** It reads the users first, so that those of a keyspace that is then found deleted cannot be those of a concurrent creation. */
+    /**
+     * It reads the users first, so that those of a keyspace that is then found deleted cannot be those of a concurrent
+     * creation.
+     */
     private CompletableFuture<Creation> change(String name, KeyspaceSettings settings, boolean mayCreate) {
         KeyspaceSettings.Root root = settings.root;
         return with(

@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A lease that the client renews after each third of its TTL. It counts as lost one TTL after the last successful renewal
- * was <em>sent</em>, which is before the cluster lets it expire. Thread-safe.
+ * A lease that the client renews after each third of its TTL. It counts as lost one TTL after the last successful
+ * renewal was <em>sent</em>, which is before the cluster lets it expire. Thread-safe.
  */
 public final class Lease implements AutoCloseable {
     private static final int RENEWALS_PER_TTL = 3;
@@ -50,7 +50,9 @@ public final class Lease implements AutoCloseable {
         return ttl;
     }
 
-    /** Whether it has certainly not expired. The process may be paused right after this check; see {@link FencingToken}. */
+    /**
+     * Whether it has certainly not expired. The process may be paused right after this check; see {@link FencingToken}.
+     */
     public boolean isAlive() {
         return !ended.isDone() && remainingNanos() > 0;
     }
@@ -65,7 +67,9 @@ public final class Lease implements AutoCloseable {
         return ended.handle((result, failure) -> null);
     }
 
-    /** Like {@link #whenEnded}, but a lease that lives on does not retain the result once the other event has happened. */
+    /**
+     * Like {@link #whenEnded}, but a lease that lives on does not retain the result once the other event has happened.
+     */
     CompletableFuture<Void> whenEndedOr(CompletableFuture<Boolean> other) {
         return ended.applyToEither(other, first -> first).handle((result, failure) -> null);
     }

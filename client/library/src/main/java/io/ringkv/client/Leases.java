@@ -30,9 +30,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Grants, renews and revokes leases. A lease ends when it has not been renewed for its TTL, and never comes back. The keys
- * that are attached to it, on any shards, are then deleted within about a second. Thread-safe; requests have a timeout
- * of 5 s by default.
+ * Grants, renews and revokes leases. A lease ends when it has not been renewed for its TTL, and never comes back. The
+ * keys that are attached to it, on any shards, are then deleted within about a second. Thread-safe; requests have a
+ * timeout of 5 s by default.
  */
 public final class Leases {
     /** The TTL of a lease, unless another is asked for. */
@@ -136,7 +136,10 @@ public final class Leases {
         });
     }
 
-    /** Lists the readable keys that have a lease, such as locks. It is an overview, with at most 1000 keys of each shard. */
+    /**
+     * Lists the readable keys that have a lease, such as locks. It is an overview, with at most 1000 keys of each
+     * shard.
+     */
     public CompletableFuture<Map<Bytes, LeaseId>> attachedKeys() {
         return calls.onEveryShard(
                         OperationType.OPERATION_TYPE_LEASES,
@@ -172,8 +175,9 @@ public final class Leases {
     }
 
     /**
-     * Sets whether the TTLs of keys that are written from now on count wall-clock time, and so also the time in which the cluster is
-     * down. Leases never do. Needs feature level 3. If it fails, some shards may have the new setting; call it again.
+     * Sets whether the TTLs of keys that are written from now on count wall-clock time, and so also the time in which
+     * the cluster is down. Leases never do. Needs feature level 3. If it fails, some shards may have the new setting;
+     * call it again.
      */
     public CompletableFuture<Void> setWallClockTtls(boolean wallClock) {
         return calls.onEveryShard(

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Acquires a lock: waits for its turn, and then creates the key if it is absent. A queued waiter gets its lease while it
- * waits, so that a handover takes only two log entries, the release and the creation.
+ * Acquires a lock: waits for its turn, and then creates the key if it is absent. A queued waiter gets its lease while
+ * it waits, so that a handover takes only two log entries, the release and the creation.
  */
 final class LockAcquisition {
     private static final long RETRY_MILLIS = 500;

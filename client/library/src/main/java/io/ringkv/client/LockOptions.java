@@ -58,9 +58,9 @@ public record LockOptions(
     }
 
     /**
-     * Returns a copy that keeps the lock with this lease and its TTL, which halves the writes for each acquisition. One lease
-     * can keep many locks, and outlives their release. The client lets it expire only if a failure leaves unknown whether the
-     * lock is held, because the lock could otherwise stay held for ever.
+     * Returns a copy that keeps the lock with this lease and its TTL, which halves the writes for each acquisition. One
+     * lease can keep many locks, and outlives their release. The client lets it expire only if a failure leaves unknown
+     * whether the lock is held, because the lock could otherwise stay held for ever.
      */
     public LockOptions withLease(Lease shared) {
         return new LockOptions(value, shared.ttl(), maxWait, timeout, Optional.of(shared));

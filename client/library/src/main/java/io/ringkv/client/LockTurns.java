@@ -59,8 +59,8 @@ sealed interface LockTurns {
     }
 
     /**
-     * For clusters below feature level 3, whose servers may run release 0.2 and have no queues. Reads the key after each
-     * batch of a watch, and all waiters then race for it.
+     * For clusters below feature level 3, whose servers may run release 0.2 and have no queues. Reads the key after
+     * each batch of a watch, and all waiters then race for it.
      */
     final class LegacyWatched implements LockTurns {
         private final RingKvClient client;

@@ -31,10 +31,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Scans the shards of a range by merging their pages. Each shard has at most one page in flight and about one buffered; the next
- * page is requested when half of the current one is consumed.
+ * Scans the shards of a range by merging their pages. Each shard has at most one page in flight and about one buffered;
+ * the next page is requested when half of the current one is consumed.
  *
- * <p>Invariant: if the range has one token, each page is one reply, and so one state of its shard. Nothing is read ahead then.
+ * <p>Invariant: if the range has one token, each page is one reply, and so one state of its shard. Nothing is read
+ * ahead then.
  *
  * <p>If a shard's range or incarnation changes, the scan plans again from the key it has reached.
  *

@@ -25,8 +25,8 @@ import java.util.function.Function;
  * <p><b>Order.</b> An operation that starts after another one completed sees its effect. Concurrent operations may take
  * effect in either order.
  *
- * <p><b>Keys and values</b> are {@link Bytes}. The overloads for {@code byte[]} copy the array. Those for {@code String}
- * encode it as UTF-8, and throw INVALID_ARGUMENT if it has an unpaired surrogate.
+ * <p><b>Keys and values</b> are {@link Bytes}. The overloads for {@code byte[]} copy the array. Those for
+ * {@code String} encode it as UTF-8, and throw INVALID_ARGUMENT if it has an unpaired surrogate.
  *
  * <p><b>Threads.</b> Futures complete on an event loop thread, so dependent stages must not block; use the
  * {@code Async} methods of {@link CompletableFuture}. On that thread, {@code join} and {@code get} of an incomplete
@@ -319,7 +319,9 @@ public interface RingKvClient extends AutoCloseable {
         return unwrap().transact(batch, guard, options);
     }
 
-    /** Begins a transaction that the caller commits, and repeats after a conflict. The timeout applies to each request. */
+    /**
+     * Begins a transaction that the caller commits, and repeats after a conflict. The timeout applies to each request.
+     */
     default Transaction begin(Duration timeout) {
         return unwrap().begin(timeout);
     }
@@ -345,16 +347,17 @@ public interface RingKvClient extends AutoCloseable {
     }
 
     /**
-     * Gives a key the TTL or lease of the options, or removes the one it has if they name none. The value stays. Returns false if the
-     * key does not exist, or has no expiry to remove. Needs feature level 3, and takes no idempotency key.
+     * Gives a key the TTL or lease of the options, or removes the one it has if they name none. The value stays.
+     * Returns false if the key does not exist, or has no expiry to remove. Needs feature level 3, and takes no
+     * idempotency key.
      */
     default CompletableFuture<Boolean> setExpiry(Bytes key, WriteOptions options) {
         return unwrap().setExpiry(key, options);
     }
 
     /**
-     * Acquires the lock with this name, which is a key. From level 3, waiters are served in order. Fails with KEY_EXISTS, up to a
-     * second after the options' limit for waiting has passed. Cancelling the future stops the wait.
+     * Acquires the lock with this name, which is a key. From level 3, waiters are served in order. Fails with
+     * KEY_EXISTS, up to a second after the options' limit for waiting has passed. Cancelling the future stops the wait.
      */
     default CompletableFuture<DistributedLock> lock(Bytes name, LockOptions options) {
         return unwrap().lock(name, options);
@@ -366,9 +369,10 @@ public interface RingKvClient extends AutoCloseable {
     }
 
     /**
-     * Deletes the keys that a scan finds, and returns their number. Not atomic: a key that exists throughout is deleted,
-     * but one that is written meanwhile may survive. After a failure some keys may be deleted; call it again. From feature level 5, and without a limit,
-     * the shards delete the keys themselves. {@link Transaction#deleteAll} is atomic. {@link BulkDeletion} also tells whether it can be undone.
+     * Deletes the keys that a scan finds, and returns their number. Not atomic: a key that exists throughout is
+     * deleted, but one that is written meanwhile may survive. After a failure some keys may be deleted; call it again.
+     * From feature level 5, and without a limit, the shards delete the keys themselves. {@link Transaction#deleteAll}
+     * is atomic. {@link BulkDeletion} also tells whether it can be undone.
      */
     default CompletableFuture<Long> deleteAll(ScanRequest keys) {
         return RangeOperations.deleteByScan(this, keys);
@@ -381,8 +385,8 @@ public interface RingKvClient extends AutoCloseable {
     }
 
     /**
-     * Counts the keys that a scan would return. A key that is created or deleted meanwhile may or may not count; {@link Snapshot#count}
-     * is exact. From feature level 5 the shards count, and no key is transferred.
+     * Counts the keys that a scan would return. A key that is created or deleted meanwhile may or may not count;
+     * {@link Snapshot#count} is exact. From feature level 5 the shards count, and no key is transferred.
      */
     default CompletableFuture<Long> count(ScanRequest keys) {
         return RangeOperations.countByScan(this, keys);
@@ -394,8 +398,8 @@ public interface RingKvClient extends AutoCloseable {
     }
 
     /**
-     * Opens a snapshot, which the caller must close. Fails with OPERATION_UNSUPPORTED below feature level 5, and if the keys keep
-     * changing on more than 64 shards.
+     * Opens a snapshot, which the caller must close. Fails with OPERATION_UNSUPPORTED below feature level 5, and if the
+     * keys keep changing on more than 64 shards.
      *
      * @param prefixes 1 to 64 prefixes that the user may read; an empty one stands for all keys
      * @param timeout applies to each request of the opening and to gets, and no new attempt to open begins after it
@@ -405,16 +409,16 @@ public interface RingKvClient extends AutoCloseable {
     }
 
     /**
-     * Returns the snapshot with an {@linkplain AsyncSnapshot#id id}, which any client of the cluster may have opened. The result is
-     * {@linkplain AsyncSnapshot#detach detached}. Fails with CURSOR_INVALID.
+     * Returns the snapshot with an {@linkplain AsyncSnapshot#id id}, which any client of the cluster may have opened.
+     * The result is {@linkplain AsyncSnapshot#detach detached}. Fails with CURSOR_INVALID.
      */
     default CompletableFuture<AsyncSnapshot> joinSnapshot(String id, Duration timeout) {
         return unwrap().joinSnapshot(id, timeout);
     }
 
     /**
-     * Returns the client from {@link #connect} behind this one. A wrapper overrides this to offer transactions, watches,
-     * history, leases and locks, which then bypass it.
+     * Returns the client from {@link #connect} behind this one. A wrapper overrides this to offer transactions,
+     * watches, history, leases and locks, which then bypass it.
      *
      * @throws UnsupportedOperationException if there is none
      */

@@ -55,7 +55,9 @@ public final class Scan implements Iterator<KeyValue>, Iterable<KeyValue>, AutoC
         return entry;
     }
 
-    /** The {@linkplain ScanPage#expiries expiry} of the key that {@link #next} has returned last; empty if it has none. */
+    /**
+     * The {@linkplain ScanPage#expiries expiry} of the key that {@link #next} has returned last; empty if it has none.
+     */
     public Optional<KeyExpiry> expiry() {
         return Optional.ofNullable(expiry);
     }

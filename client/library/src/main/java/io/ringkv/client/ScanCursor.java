@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
  * A running scan, in key order or its reverse. It buffers at most two pages per shard.
  *
  * <p>A key that exists throughout the scan is returned exactly once; a key that is created or deleted meanwhile may or
- * may not be returned. If the range lies within one hash tag, each page is one state of its shard. Any other
- * page merges reads of different times; use a {@link Snapshot} for one state.
+ * may not be returned. If the range lies within one hash tag, each page is one state of its shard. Any other page
+ * merges reads of different times; use a {@link Snapshot} for one state.
  *
  * <p>Thread-safe, but only one call of {@link #nextPage} may be outstanding at a time.
  */

@@ -24,7 +24,8 @@ import java.util.Objects;
  * @param pageEntries maximum number of entries in one {@link ScanPage}; 1 to 1000, default 1000
  * @param consistency the consistency level of each page; default {@link Consistency#LINEARIZABLE}
  * @param timeout the timeout of each page; 1 ms to 5 min, default 5 s
- * @param reverse whether the keys come from the highest down; default false. The bounds keep their meaning. Needs feature level 5
+ * @param reverse whether the keys come from the highest down; default false. The bounds keep their meaning. Needs
+ *     feature level 5
  */
 public record ScanRequest(
         Bytes start,
@@ -98,7 +99,10 @@ public record ScanRequest(
         return !end.isEmpty() && start.compareTo(end) > 0;
     }
 
-    /** Prefixes that together have all keys within the bounds, and may have others. A snapshot of them can answer this request. */
+    /**
+     * Prefixes that together have all keys within the bounds, and may have others. A snapshot of them can answer this
+     * request.
+     */
     public List<Bytes> coveringPrefixes() {
         return checkedSpan().coveringPrefixes().stream()
                 .map(each -> Bytes.wrap(each.toByteArray()))

@@ -3,7 +3,10 @@ package io.ringkv.client;
 import io.ringkv.common.error.ErrorCode;
 import java.util.Optional;
 
-/** The keys of some prefixes at one instant. A blocking view of an {@link AsyncSnapshot}, which has the details. Thread-safe. */
+/**
+ * The keys of some prefixes at one instant. A blocking view of an {@link AsyncSnapshot}, which has the details.
+ * Thread-safe.
+ */
 public final class Snapshot implements AutoCloseable {
     private final AsyncSnapshot snapshot;
 

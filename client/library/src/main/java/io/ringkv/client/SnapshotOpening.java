@@ -28,11 +28,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Finds one revision for each shard of a snapshot. It asks all shards for their revisions, and only after all have answered, whether a
- * key of the prefixes has changed since. A claim keeps the writers away if one has, and only serves progress.
+ * Finds one revision for each shard of a snapshot. It asks all shards for their revisions, and only after all have
+ * answered, whether a key of the prefixes has changed since. A claim keeps the writers away if one has, and only serves
+ * progress.
  *
- * <p>Invariant: the revisions show the prefixes as they were at any instant between the two rounds. A transaction that was committed
- * then but not yet applied had a prepared part, for which the second round waits, and so appears as a change.
+ * <p>Invariant: the revisions show the prefixes as they were at any instant between the two rounds. A transaction that
+ * was committed then but not yet applied had a prepared part, for which the second round waits, and so appears as a
+ * change.
  */
 final class SnapshotOpening {
     /** For how long a shard that kept no history does so for a snapshot. A longer one is pinned by then. */

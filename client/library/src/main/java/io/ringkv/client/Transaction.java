@@ -41,9 +41,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A transaction is optimistic: it takes no locks before it commits, buffers its writes, and commits only if nothing
  * that it read has changed. Until then, its reads may be inconsistent with each other. Prefer
- * {@link RingKvClient#transact}, which retries after a conflict. A transaction that is never committed needs no cleanup.
+ * {@link RingKvClient#transact}, which retries after a conflict. A transaction that is never committed needs no
+ * cleanup.
  *
- * <p>Thread-safe. It may have 20 000 reads and writes and 64 scans, on 64 shards, with 2 MiB of keys and written values.
+ * <p>Thread-safe. It may have 20 000 reads and writes and 64 scans, on 64 shards, with 2 MiB of keys and written
+ * values.
  */
 public final class Transaction {
     /** The values of a scan stay on the heap until the transaction ends. */
@@ -139,7 +141,8 @@ public final class Transaction {
     }
 
     /**
-     * Reads a key with its revisions, as changed by this transaction's own writes. A key that it has written has the revisions and the version 0.
+     * Reads a key with its revisions, as changed by this transaction's own writes. A key that it has written has the
+     * revisions and the version 0.
      *
      * @param withValue false if the value is not needed, and may be left out
      */
@@ -148,8 +151,8 @@ public final class Transaction {
     }
 
     /**
-     * Adds to a counter, as changed by this transaction's own writes, and returns the sum. The key keeps its TTL or lease. Fails with
-     * NOT_A_COUNTER or COUNTER_OVERFLOW, and then writes nothing.
+     * Adds to a counter, as changed by this transaction's own writes, and returns the sum. The key keeps its TTL or
+     * lease. Fails with NOT_A_COUNTER or COUNTER_OVERFLOW, and then writes nothing.
      */
     public CompletableFuture<Long> increment(Bytes key, long delta) {
         return readThen(key, true, entry -> {
@@ -167,8 +170,8 @@ public final class Transaction {
     }
 
     /**
-     * Checks a key, as changed by this transaction's own writes. Fails with VALUE_MISMATCH, REVISION_MISMATCH or KEY_EXISTS. Like any
-     * read, the answer still holds if the transaction commits.
+     * Checks a key, as changed by this transaction's own writes. Fails with VALUE_MISMATCH, REVISION_MISMATCH or
+     * KEY_EXISTS. Like any read, the answer still holds if the transaction commits.
      */
     public CompletableFuture<Void> check(Bytes key, Expectation expectation) {
         return getEntry(key, expectation instanceof Expectation.HasValue).thenAccept(entry -> {
@@ -190,7 +193,10 @@ public final class Transaction {
         return new RingKvException(code, "The key " + key + " " + problem);
     }
 
-    /** Reads a key unless this transaction has written it. No other write of the transaction falls between the read and the step. */
+    /**
+     * Reads a key unless this transaction has written it. No other write of the transaction falls between the read and
+     * the step.
+     */
     private <T> CompletableFuture<T> readThen(Bytes key, boolean withValue, Function<Optional<KeyValue>, T> step) {
         return (knows(key, withValue) ? Calls.done(true) : fetch(List.of(key), !withValue, Long.MAX_VALUE))
                 .thenApply(fetched -> {
@@ -242,11 +248,13 @@ public final class Transaction {
     }
 
     /**
-     * Reads a range, as changed by this transaction's own writes. The transaction commits only if the scan would still return the same,
-     * so no key can appear in the range unnoticed. With a limit, only the range up to the last returned key counts.
+     * Reads a range, as changed by this transaction's own writes. The transaction commits only if the scan would still
+     * return the same, so no key can appear in the range unnoticed. With a limit, only the range up to the last
+     * returned key counts.
      *
-     * <p>Each key is one of the transaction's reads, and a range without a hash tag involves all shards. Fails with TXN_TOO_LARGE beyond
-     * those limits or 64 MiB of values in all its scans. The consistency, page size and timeout of the request are not used. Needs feature level 5.
+     * <p>Each key is one of the transaction's reads, and a range without a hash tag involves all shards. Fails with
+     * TXN_TOO_LARGE beyond those limits or 64 MiB of values in all its scans. The consistency, page size and timeout of
+     * the request are not used. Needs feature level 5.
      */
     public CompletableFuture<List<KeyValue>> scan(ScanRequest request) {
         return scan(request, SCANNED_BYTES_MAX);
@@ -291,8 +299,8 @@ public final class Transaction {
     }
 
     /**
-     * Deletes the keys that {@link #scan} returns, and completes with their number. Each is a read and a write, so a transaction can delete
-     * at most 10 000. Beyond that the call fails with TXN_TOO_LARGE, and deletes none.
+     * Deletes the keys that {@link #scan} returns, and completes with their number. Each is a read and a write, so a
+     * transaction can delete at most 10 000. Beyond that the call fails with TXN_TOO_LARGE, and deletes none.
      */
     public CompletableFuture<Long> deleteAll(ScanRequest keys) {
         return scan(keys.withKeysOnly(true)).thenApply(entries -> {
@@ -309,7 +317,9 @@ public final class Transaction {
         });
     }
 
-    /** The id under which the shards will record what {@link #deleteAll} has deleted; empty if that is no bulk deletion. */
+    /**
+     * The id under which the shards will record what {@link #deleteAll} has deleted; empty if that is no bulk deletion.
+     */
     public synchronized Optional<String> deletionId() {
         return deletion.id();
     }
@@ -389,8 +399,9 @@ public final class Transaction {
     }
 
     /**
-     * Commits, and ends the transaction. Fails with TXN_CONFLICT if a key that it read has changed, or another transaction
-     * is committing one of its keys. After any failure outside the families OUTCOME_UNKNOWN and INTERNAL, nothing was written.
+     * Commits, and ends the transaction. Fails with TXN_CONFLICT if a key that it read has changed, or another
+     * transaction is committing one of its keys. After any failure outside the families OUTCOME_UNKNOWN and INTERNAL,
+     * nothing was written.
      */
     public CompletableFuture<Void> commit() {
         return attempt(false).thenAccept(outcome -> {
@@ -402,7 +413,8 @@ public final class Transaction {
     }
 
     /**
-     * After the commit, the revision of its writes; 0 if it changed nothing. If they are on several shards, it is that of the lowest.
+     * After the commit, the revision of its writes; 0 if it changed nothing. If they are on several shards, it is that
+     * of the lowest.
      */
     public long revision() {
         return revision;
@@ -439,7 +451,10 @@ public final class Transaction {
                         0));
     }
 
-    /** A shard marks a key as a lock if it is created with a lease on the condition that it is absent. Reading it as absent is that condition. */
+    /**
+     * A shard marks a key as a lock if it is created with a lease on the condition that it is absent. Reading it as
+     * absent is that condition.
+     */
     private TxnWrite withCondition(Bytes key, TxnWrite write) {
         return write.hasLease() && reads.containsKey(key) && entryOf(key).isEmpty()
                 ? write.toBuilder()
@@ -450,7 +465,10 @@ public final class Transaction {
                 : write;
     }
 
-    /** A backup's hold is no conflict for a caller who commits by hand. So that commit waits for its turn, and is sent once more. */
+    /**
+     * A backup's hold is no conflict for a caller who commits by hand. So that commit waits for its turn, and is sent
+     * once more.
+     */
     private CompletableFuture<Commit.Outcome> send(
             List<TxnCheck> checks, List<TransactionScan.Covered> covered, List<TxnWrite> buffered) {
         BulkDelete deleted = buffered.isEmpty() ? null : deletionMessage();
@@ -485,7 +503,8 @@ public final class Transaction {
     /**
      * Whether all reads held at one instant.
      *
-     * @param mayLog whether to check them by a commit if a second round of reads cannot confirm them. It cannot confirm an absent key while its shard deletes others
+     * @param mayLog whether to check them by a commit if a second round of reads cannot confirm them. It cannot confirm
+     *     an absent key while its shard deletes others
      */
     CompletableFuture<Boolean> validate(boolean mayLog) {
         if (isInconsistent) {

@@ -30,12 +30,18 @@ final class TransactionDeletion {
         this.calls = calls;
     }
 
-    /** Call it on the event loop after each scan. From feature level 6, a commit with a scan says which ranges it deletes, if any. */
+    /**
+     * Call it on the event loop after each scan. From feature level 6, a commit with a scan says which ranges it
+     * deletes, if any.
+     */
     void noteScan() {
         isDeclared = Feature.DELETION_RECORDS.isActive(calls.level());
     }
 
-    /** Returns the number of the range for the writes that delete these keys; 0 if they are no bulk deletion. Call it on the event loop. */
+    /**
+     * Returns the number of the range for the writes that delete these keys; 0 if they are no bulk deletion. Call it on
+     * the event loop.
+     */
     int add(ScanRequest request, int keys) {
         if (keys == 0) {
             return 0;

@@ -26,18 +26,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a transaction until it commits. Each attempt runs the caller's function again, because resending its writes would
- * lose updates. An attempt with an unknown outcome is never repeated. One step at a time, on any thread.
+ * Runs a transaction until it commits. Each attempt runs the caller's function again, because resending its writes
+ * would lose updates. An attempt with an unknown outcome is never repeated. One step at a time, on any thread.
  *
- * <p>The first attempt is optimistic. After a conflict, the next one waits for its turn at all keys and ranges that the attempts have used.
+ * <p>The first attempt is optimistic. After a conflict, the next one waits for its turn at all keys and ranges that the
+ * attempts have used.
  */
 final class TransactionRetries {
     /** After this many conflicts, a read-only transaction may check its reads through the logs. */
     private static final int UNLOGGED_ATTEMPTS = 3;
 
     /**
-     * So many claims have only what the scans have read, which leaves the tail of a queue to its producers. The next scan may end
-     * at another key and lose to a writer there, so later claims have the whole bounds.
+     * So many claims have only what the scans have read, which leaves the tail of a queue to its producers. The next
+     * scan may end at another key and lose to a writer there, so later claims have the whole bounds.
      */
     private static final int NARROW_CLAIMS = 2;
 

@@ -18,10 +18,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One scan of a transaction: reads the stored keys, lays the transaction's own writes over them, and says what the commit must check.
+ * One scan of a transaction: reads the stored keys, lays the transaction's own writes over them, and says what the
+ * commit must check.
  *
- * <p>Invariant: the result depends only on the own writes and on the stored keys of the covered span. If each of those is unchanged at
- * the commit and the span has as many keys, there is no other, so the scan would return the same.
+ * <p>Invariant: the result depends only on the own writes and on the stored keys of the covered span. If each of those
+ * is unchanged at the commit and the span has as many keys, there is no other, so the scan would return the same.
  */
 final class TransactionScan {
     /**

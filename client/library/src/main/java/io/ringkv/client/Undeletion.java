@@ -35,8 +35,8 @@ import java.util.function.BiConsumer;
 /**
  * One run of {@link Deletion#undo}: reads changes of the shards, and writes back what their deletions have removed.
  *
- * <p>Invariant: a key is written only if that deletion is the last thing that any request did to it. So no later write is lost, and a
- * repetition does not bring back a key that was deleted again. {@link UndoGuard} checks that.
+ * <p>Invariant: a key is written only if that deletion is the last thing that any request did to it. So no later write
+ * is lost, and a repetition does not bring back a key that was deleted again. {@link UndoGuard} checks that.
  */
 final class Undeletion {
     /** Their bytes are bounded by the page that they come from. */
@@ -121,7 +121,10 @@ final class Undeletion {
         }
     }
 
-    /** Restores the keys that were deleted between two revisions. After a split, both halves continue where their parent stopped. */
+    /**
+     * Restores the keys that were deleted between two revisions. After a split, both halves continue where their parent
+     * stopped.
+     */
     void restore(TokenRange tokens, ChangesOp.Builder changes, long after, long through) {
         changes.setWithPrevious(true).setThroughRevision(through);
         Deque<Page> pages =

@@ -41,8 +41,8 @@ sealed interface UndoGuard {
     }
 
     /**
-     * For clusters below feature level 6, whose servers may run release 0.5 and would refuse the newer fields. The client
-     * reads the key's history before it writes.
+     * For clusters below feature level 6, whose servers may run release 0.5 and would refuse the newer fields. The
+     * client reads the key's history before it writes.
      */
     final class LegacyByClient implements UndoGuard {
         @Override

@@ -10,8 +10,8 @@ import java.util.Optional;
  * Whether a bulk deletion can be undone.
  *
  * @param id for {@link Deletion#of} and {@code ringkv undelete}; empty if the deletion has no record
- * @param within for how long all its keys can be brought back; zero if they cannot. A disk that fills up, or later history beyond a
- *     shard's room, shortens that time
+ * @param within for how long all its keys can be brought back; zero if they cannot. A disk that fills up, or later
+ *     history beyond a shard's room, shortens that time
  * @param obstacle why they cannot; empty if they can
  */
 public record UndoOffer(Optional<String> id, Duration within, Optional<String> obstacle) {
@@ -27,7 +27,10 @@ public record UndoOffer(Optional<String> id, Duration within, Optional<String> o
         return obstacle.isEmpty();
     }
 
-    /** The fields with which the command line and the HTTP API report it. They have the id only if all keys can be brought back. */
+    /**
+     * The fields with which the command line and the HTTP API report it. They have the id only if all keys can be
+     * brought back.
+     */
     public Map<String, Object> toJsonFields() {
         return obstacle.<Map<String, Object>>map(reason -> ImmutableMap.of("undoable", false, "undoObstacle", reason))
                 .orElseGet(() ->

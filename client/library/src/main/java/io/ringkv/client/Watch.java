@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports every change of a key or prefix once, and in order for each key, or else {@link WatchEvent.HistoryGone}. It
- * continues by itself after leader changes, moves and outages. It reads ahead of a slow consumer by a bounded amount, and
- * then lags. It sends requests until it is closed.
+ * continues by itself after leader changes, moves and outages. It reads ahead of a slow consumer by a bounded amount,
+ * and then lags. It sends requests until it is closed.
  *
  * <p>One consumer at a time may use either {@link #next} or the iterator; any thread may close it.
  */
@@ -95,9 +95,9 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
     }
 
     /**
-     * Returns the next events as soon as there are some, or an empty batch after about a second. Fails with HISTORY_GONE
-     * after that event, with CLIENT_CLOSED after {@link #close}, and with any error that waiting does not cure. If the future
-     * is cancelled or times out, the next call returns its events.
+     * Returns the next events as soon as there are some, or an empty batch after about a second. Fails with
+     * HISTORY_GONE after that event, with CLIENT_CLOSED after {@link #close}, and with any error that waiting does not
+     * cure. If the future is cancelled or times out, the next call returns its events.
      */
     public CompletableFuture<WatchBatch> next() {
         CompletableFuture<WatchBatch> batch = new ClientFuture<>();
@@ -125,8 +125,8 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
     }
 
     /**
-     * Bounds the memory of many watches together. The client's event loop asks the predicate before it keeps a page of this
-     * many bytes. A refused page is fetched again while the consumer waits, so no change is lost.
+     * Bounds the memory of many watches together. The client's event loop asks the predicate before it keeps a page of
+     * this many bytes. A refused page is fetched again while the consumer waits, so no change is lost.
      */
     public void limitMemory(LongPredicate admitsBytes) {
         memory = admitsBytes;
@@ -145,7 +145,10 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
         bufferedBytes.addAndGet(bytes);
     }
 
-    /** Returns the blocking iterator, always the same one. It ends after {@link WatchEvent.HistoryGone}, or when the watch is closed. */
+    /**
+     * Returns the blocking iterator, always the same one. It ends after {@link WatchEvent.HistoryGone}, or when the
+     * watch is closed.
+     */
     @Override
     public Iterator<WatchEvent> iterator() {
         return events;

@@ -27,15 +27,18 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends the RETAIN and CHANGES requests of one user's watches. The ranges that need the same from a shard in one iteration
- * of the event loop share a request. Idle ranges are answered together and so stay together, which makes the number of
- * requests nearly independent of the number of idle watches. Runs on the client's event loop.
+ * Sends the RETAIN and CHANGES requests of one user's watches. The ranges that need the same from a shard in one
+ * iteration of the event loop share a request. Idle ranges are answered together and so stay together, which makes the
+ * number of requests nearly independent of the number of idle watches. Runs on the client's event loop.
  */
 final class WatchBatcher {
 
     private static final int FILTER_BYTES_MAX = 64 << 10;
 
-    /** A watch with a memory limit is asked only once it has a whole revision. So such watches collect larger ones than this in turn. */
+    /**
+     * A watch with a memory limit is asked only once it has a whole revision. So such watches collect larger ones than
+     * this in turn.
+     */
     private static final int LARGE_REVISION_BYTES = 4 << 20;
 
     /** @param revision see {@link WatchedRange#sharedRevision} */

@@ -18,8 +18,8 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * The position of a watch. It names no server or shard, so it stays valid while the cluster changes. The text form is safe
- * in file names and URLs. Immutable.
+ * The position of a watch. It names no server or shard, so it stays valid while the cluster changes. The text form is
+ * safe in file names and URLs. Immutable.
  *
  * @param cluster the cluster that it belongs to
  * @param revisions for each token range, the revision up to which all changes were delivered

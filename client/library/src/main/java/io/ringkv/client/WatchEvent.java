@@ -49,7 +49,8 @@ public sealed interface WatchEvent {
     }
 
     /**
-     * Changes have been missed, because a shard no longer has them. This is the watch's last event: list the keys again.
+     * Changes have been missed, because a shard no longer has them. This is the watch's last event: list the keys
+     * again.
      *
      * @param range the tokens whose changes are missing
      * @param floor the revision after which the shard has its changes

@@ -62,7 +62,9 @@ public record WatchRequest(
         return prefix(Bytes.ofText(prefix));
     }
 
-    /** Returns a copy that first lists the keys, and then reports every change since that list. A cursor skips the list. */
+    /**
+     * Returns a copy that first lists the keys, and then reports every change since that list. A cursor skips the list.
+     */
     public WatchRequest withListing() {
         return new WatchRequest(key, isPrefix, true, cursor, timeout, previous);
     }

@@ -25,11 +25,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position of a watch in a token range that lies within one shard. It follows the shard's changes also while it lists
- * keys or its consumer is busy, so that writes to other keys cannot push its position out of the history.
+ * The position of a watch in a token range that lies within one shard. It follows the shard's changes also while it
+ * lists keys or its consumer is busy, so that writes to other keys cannot push its position out of the history.
  *
- * <p>Invariant: the changes that were handed over, are buffered or are part of the listing are exactly the matching ones up
- * to {@code revision}, and all buffered ones are after {@code position}. Runs on the client's event loop.
+ * <p>Invariant: the changes that were handed over, are buffered or are part of the listing are exactly the matching
+ * ones up to {@code revision}, and all buffered ones are after {@code position}. Runs on the client's event loop.
  */
 final class WatchedRange {
     /** In place of a revision: the watch begins at the shard's current one. */
@@ -206,8 +206,8 @@ final class WatchedRange {
     }
 
     /**
-     * Gives the tokens that the shard map places on other shards than the last token to a new range of the watch, with the
-     * same position. Returns the tokens of the shard.
+     * Gives the tokens that the shard map places on other shards than the last token to a new range of the watch, with
+     * the same position. Returns the tokens of the shard.
      */
     TokenRange fitToShard() {
         ShardRoute route = calls.core().router().route(range.endInclusive());
@@ -346,8 +346,8 @@ final class WatchedRange {
     }
 
     /**
-     * Lists a page. Up to {@code position}, the matching keys are as they were at the start. If the shard has dropped that
-     * state, the page is read at the latest revision whose changes are known, and replaces them.
+     * Lists a page. Up to {@code position}, the matching keys are as they were at the start. If the shard has dropped
+     * that state, the page is read at the latest revision whose changes are known, and replaces them.
      */
     private void scan(ByteString from) {
         isScanning = true;

@@ -2,8 +2,8 @@ package io.ringkv.common;
 
 /**
  * The feature levels that this release supports. A level names what may be written to logs and snapshots, and how it is
- * applied. Code that applies a log goes by the level in its state, never by {@link #HIGHEST}.
- * {@link Feature} lists what each level adds. See docs/operate/upgrade.md.
+ * applied. Code that applies a log goes by the level in its state, never by {@link #HIGHEST}. {@link Feature} lists
+ * what each level adds. See docs/operate/upgrade.md.
  */
 public final class FeatureLevel {
     /** The level of the first release, and of every empty log. */

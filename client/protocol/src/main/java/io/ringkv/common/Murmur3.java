@@ -5,8 +5,8 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * MurmurHash3 (x64, 128 bits), for the digests of shards and backups. Without the C2 JIT compiler, it is four times as fast as Guava's.
- * Not thread-safe.
+ * MurmurHash3 (x64, 128 bits), for the digests of shards and backups. Without the C2 JIT compiler, it is four times as
+ * fast as Guava's. Not thread-safe.
  */
 public final class Murmur3 {
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);

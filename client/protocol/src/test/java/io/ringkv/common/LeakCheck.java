@@ -16,8 +16,8 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Fails a test class that leaves a thread or a child process running, which would disturb later tests. JUnit registers it
- * for every class, and runs one class at a time in each JVM.
+ * Fails a test class that leaves a thread or a child process running, which would disturb later tests. JUnit registers
+ * it for every class, and runs one class at a time in each JVM.
  */
 public final class LeakCheck implements BeforeAllCallback {
     /** How long a thread or process that was told to end may take on a busy machine. */
@@ -26,7 +26,9 @@ public final class LeakCheck implements BeforeAllCallback {
     private static final int POLL_MILLIS = 10;
     private static final int STACK_FRAMES = 12;
 
-    /** The names of threads that no test can stop. Most serve the whole JVM, and start when the first test needs them. */
+    /**
+     * The names of threads that no test can stop. Most serve the whole JVM, and start when the first test needs them.
+     */
     private static final Pattern SHARED = Pattern.compile(String.join(
             "|",
             // The JDK's defaults for asynchronous stages, parallel streams and their timeouts
@@ -100,8 +102,9 @@ public final class LeakCheck implements BeforeAllCallback {
     }
 
     /**
-     * Netty's global executor reports the end of event loops, and its thread ends a second after its last task. Without this
-     * exception, each class that uses an event loop would wait for that second. Its own check for idleness is always scheduled.
+     * Netty's global executor reports the end of event loops, and its thread ends a second after its last task. Without
+     * this exception, each class that uses an event loop would wait for that second. Its own check for idleness is
+     * always scheduled.
      */
     private static boolean isIdleNettyExecutor(Thread thread) {
         GlobalEventExecutor executor = GlobalEventExecutor.INSTANCE;

@@ -7,7 +7,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
-/** Skips a test whose prerequisite is missing. With {@code -Dringkv.prerequisites.required}, as in CI, it fails the test. */
+/**
+ * Skips a test whose prerequisite is missing. With {@code -Dringkv.prerequisites.required}, as in CI, it fails the
+ * test.
+ */
 public final class Prerequisites {
     private Prerequisites() {}
 

@@ -7,7 +7,9 @@ import java.util.stream.IntStream;
 public final class Rotation {
     private Rotation() {}
 
-    /** All cases; in a rotation, at most {@code most} of them. Call it once per test, so that every case has its turn. */
+    /**
+     * All cases; in a rotation, at most {@code most} of them. Call it once per test, so that every case has its turn.
+     */
     public static <T> List<T> share(List<T> cases, int most) {
         Integer part = Integer.getInteger("ringkv.rotation.part");
         return part == null ? cases : share(cases, most, part);

@@ -9,7 +9,10 @@ public final class Seeds {
 
     private Seeds() {}
 
-    /** Prints and returns consecutive seeds: all of them under {@code scripts/test --all} and {@code --only}, otherwise the first tenth. */
+    /**
+     * Prints and returns consecutive seeds: all of them under {@code scripts/test --all} and {@code --only}, otherwise
+     * the first tenth.
+     */
     public static long[] of(int fullCount) {
         return exactly(System.getProperty("soak") == null ? Math.max(1, fullCount / 10) : fullCount);
     }

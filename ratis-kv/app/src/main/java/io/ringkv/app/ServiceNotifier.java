@@ -17,10 +17,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells systemd when the process is ready, and what it waits for. Used by one thread.
  *
- * <p>Java 17 cannot send a datagram to a Unix socket, so each message runs {@code systemd-notify}, and the unit needs {@code NotifyAccess=all}.
+ * <p>Java 17 cannot send a datagram to a Unix socket, so each message runs {@code systemd-notify}, and the unit needs
+ * {@code NotifyAccess=all}.
  */
 final class ServiceNotifier {
-    /** How long a new cluster's missing processes delay the start. The operator may start them only after this one has returned. */
+    /**
+     * How long a new cluster's missing processes delay the start. The operator may start them only after this one has
+     * returned.
+     */
     static final long NEW_CLUSTER_WAIT_MILLIS = 10_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(ServiceNotifier.class);

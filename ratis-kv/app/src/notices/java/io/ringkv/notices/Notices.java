@@ -28,8 +28,8 @@ import org.w3c.dom.NodeList;
  * Writes the third-party notices for a CycloneDX bill of materials, and fails if a library has no licence or no
  * copyright holder.
  *
- * <p>Arguments: the bill as XML, the local Maven repository, the file to write, the group ids to include, with
- * commas, or "all", and the file of supplements.
+ * <p>Arguments: the bill as XML, the local Maven repository, the file to write, the group ids to include, with commas,
+ * or "all", and the file of supplements.
  */
 public final class Notices {
     private static final String LEGAL_FILE = "(?i)(?!.*\\.class$).*(licen[cs]e|notice)[^/]*";
@@ -162,7 +162,9 @@ public final class Notices {
         }
     }
 
-    /** Also names the libraries that the jar has copies of. Returns the copyright lines of its licence and notice files. */
+    /**
+     * Also names the libraries that the jar has copies of. Returns the copyright lines of its licence and notice files.
+     */
     private Set<String> addLegalFiles(Path jar, String coordinates) throws IOException {
         try (ZipFile zip = new ZipFile(jar.toFile())) {
             Set<String> copies = new TreeSet<>();
@@ -182,7 +184,10 @@ public final class Notices {
         }
     }
 
-    /** Many libraries have their copyright notice only in their sources. Returns the copyright lines of the first such header. */
+    /**
+     * Many libraries have their copyright notice only in their sources. Returns the copyright lines of the first such
+     * header.
+     */
     private List<String> addHeader(Path sources) throws IOException {
         if (!Files.exists(sources)) {
             return List.of();

@@ -344,7 +344,10 @@ final class NodeClusterIT {
         assertThat(server(0).gateway().addresses()).containsEntry("http", "127.0.0.1:" + (basePort + 3));
     }
 
-    /** Two nodes have accepted a bootstrap when all stop. If one of them loses its data, the bootstrap cannot be resumed. */
+    /**
+     * Two nodes have accepted a bootstrap when all stop. If one of them loses its data, the bootstrap cannot be
+     * resumed.
+     */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void anInterruptedFormationEndsInOneCluster(boolean losesData) throws IOException {

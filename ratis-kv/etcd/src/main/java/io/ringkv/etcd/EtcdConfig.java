@@ -36,7 +36,10 @@ public record EtcdConfig(Map<EtcdConnection.Port, PortSetting> ports, String ver
             List.of(),
             "Further ports for etcd's API, each for one keyspace, such as events=2479 or patroni=+8.");
 
-    /** Kubernetes trusts progress reports from 3.5.13 on, kubeadm 1.34 requires 3.5.24, and Patroni cannot parse a suffix. */
+    /**
+     * Kubernetes trusts progress reports from 3.5.13 on, kubeadm 1.34 requires 3.5.24, and Patroni cannot parse a
+     * suffix.
+     */
     private static final Setting<String> VERSION = Setting.of(
             "etcd.version",
             SettingTypes.text(),

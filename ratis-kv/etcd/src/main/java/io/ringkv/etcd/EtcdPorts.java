@@ -61,9 +61,9 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * The etcd ports of one server. They reach the keyspaces through a client in this process, so any server serves any keyspace. The
- * connections of {@code etcd.port} take turns among several threads, and each other port has one thread, so that a flood on one port
- * does not queue before the requests of another.
+ * The etcd ports of one server. They reach the keyspaces through a client in this process, so any server serves any
+ * keyspace. The connections of {@code etcd.port} take turns among several threads, and each other port has one thread,
+ * so that a flood on one port does not queue before the requests of another.
  */
 public final class EtcdPorts implements AutoCloseable {
     private static final ReadOptions STATUS_OPTIONS = ReadOptions.defaults().withTimeout(Duration.ofSeconds(1));
@@ -182,8 +182,8 @@ public final class EtcdPorts implements AutoCloseable {
     }
 
     /**
-     * Fills in the last reported etcd addresses of a server that has missed its heartbeats. All threads share these addresses,
-     * so that all connections get the same member list.
+     * Fills in the last reported etcd addresses of a server that has missed its heartbeats. All threads share these
+     * addresses, so that all connections get the same member list.
      */
     private ClusterStatus withKnownAddresses(ClusterStatus status) {
         ClusterStatus.Builder complete = status.toBuilder();
@@ -275,8 +275,8 @@ public final class EtcdPorts implements AutoCloseable {
         }
 
         /**
-         * Creates the default keyspace once the cluster allows it. The first request would do so too, but commands such as
-         * {@code keyspace list} should find it before that.
+         * Creates the default keyspace once the cluster allows it. The first request would do so too, but commands such
+         * as {@code keyspace list} should find it before that.
          */
         private void createDefault() {
             Runnable retry = () -> {
@@ -300,7 +300,8 @@ public final class EtcdPorts implements AutoCloseable {
         }
 
         /**
-         * Returns the state of a keyspace. Tenants come and go, so the garbage collector may drop one that no call has used for long.
+         * Returns the state of a keyspace. Tenants come and go, so the garbage collector may drop one that no call has
+         * used for long.
          */
         private RemoteKeyspace keyspace(String name) {
             return keyspaces.computeIfAbsent(name, first -> {

@@ -61,8 +61,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The HTTP, JSON lines and Redis ports of one server or manager. They use the cluster through a Java client in this
- * process, so any process takes any key. Each of the gateway's event loops has its own client, so a request stays on the
- * thread of its connection. Threads and clients start when they are first needed.
+ * process, so any process takes any key. Each of the gateway's event loops has its own client, so a request stays on
+ * the thread of its connection. Threads and clients start when they are first needed.
  *
  * <p>Threading: opened and closed by one thread; the rest may be called by any.
  */
@@ -147,8 +147,8 @@ public final class Gateway implements AutoCloseable {
     }
 
     /**
-     * A client of this process' cluster, which has all rights of a member. Its futures complete on the calling thread if that is one of
-     * the gateway's event loops, and otherwise on the first of them.
+     * A client of this process' cluster, which has all rights of a member. Its futures complete on the calling thread
+     * if that is one of the gateway's event loops, and otherwise on the first of them.
      *
      * @throws RingKvException SHUTTING_DOWN
      */
@@ -195,7 +195,8 @@ public final class Gateway implements AutoCloseable {
     }
 
     /**
-     * Opens the HTTP port, and reserves the {@linkplain #heldPorts others}. Call it after the process has opened its own, so that none of those is taken.
+     * Opens the HTTP port, and reserves the {@linkplain #heldPorts others}. Call it after the process has opened its
+     * own, so that none of those is taken.
      *
      * @param neighbours the client addresses that other processes of the cluster had when this one last ran
      * @throws RingKvException PORT_IN_USE for a port that was asked for
@@ -327,12 +328,18 @@ public final class Gateway implements AutoCloseable {
         return new HostPort(owner.address.host(), port).toString();
     }
 
-    /** The advertised addresses of the open and the held ports, under names such as {@code http}, {@code resp} and {@code etcd}. */
+    /**
+     * The advertised addresses of the open and the held ports, under names such as {@code http}, {@code resp} and
+     * {@code etcd}.
+     */
     public Map<String, String> addresses() {
         return new TreeMap<>(addresses);
     }
 
-    /** Closes all ports, also those of other modules, and waits until the requests that were read are answered, or for the timeout. */
+    /**
+     * Closes all ports, also those of other modules, and waits until the requests that were read are answered, or for
+     * the timeout.
+     */
     public void drain(long timeoutMillis) {
         held.close();
         acceptors.stream().map(each -> each.drain(timeoutMillis)).toList().forEach(CompletableFuture::join);

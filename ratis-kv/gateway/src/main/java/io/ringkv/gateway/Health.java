@@ -24,8 +24,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The health checks of a process, served as {@code /livez}, {@code /readyz} and the gRPC service {@code
- * grpc.health.v1.Health}. Checks look only at the process' own state, and must not block. Thread-safe.
+ * The health checks of a process, served as {@code /livez}, {@code /readyz} and the gRPC service
+ * {@code grpc.health.v1.Health}. Checks look only at the process' own state, and must not block. Thread-safe.
  */
 public final class Health {
     private static final String SERVICE = "grpc.health.v1.Health";
@@ -106,7 +106,10 @@ public final class Health {
         return running && hasStarted.getAsBoolean();
     }
 
-    /** Sets the source of a line that tells why the process is not ready; it supplies an empty string if it does not know. */
+    /**
+     * Sets the source of a line that tells why the process is not ready; it supplies an empty string if it does not
+     * know.
+     */
     public void explainWith(Supplier<String> source) {
         explanation = source;
     }

@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The ports that stay closed until their server can serve. The clients of etcd and Redis ask no readiness probe, and use any port that
- * accepts a connection. Thread-safe.
+ * The ports that stay closed until their server can serve. The clients of etcd and Redis ask no readiness probe, and
+ * use any port that accepts a connection. Thread-safe.
  */
 public final class HeldPorts implements AutoCloseable {
     private final Map<Socket, Runnable> held = new LinkedHashMap<>();

@@ -39,8 +39,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Passes calls on to the client ports of other members, for clients that cannot reach them. Thread-safe.
  *
- * <p>Invariant: the target is in the shard map, and checks the call against the caller's own credentials and certificate,
- * never those of this process. Messages are neither parsed nor repeated, so a failure is that of a lost connection.
+ * <p>Invariant: the target is in the shard map, and checks the call against the caller's own credentials and
+ * certificate, never those of this process. Messages are neither parsed nor repeated, so a failure is that of a lost
+ * connection.
  */
 final class CallForwarder {
     private static final int CALLS_MAX = 512;

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps comparing the cluster id of this process with those at its configured addresses. Thread-safe.
  *
- * <p>A conflict raises an alarm but stops nothing. Otherwise a stray process at the address of a former peer could stop a healthy cluster.
+ * <p>A conflict raises an alarm but stops nothing. Otherwise a stray process at the address of a former peer could stop
+ * a healthy cluster.
  */
 final class ClusterIdWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterIdWatch.class);

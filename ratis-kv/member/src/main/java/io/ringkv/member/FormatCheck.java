@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * Refuses a data directory that holds a file of a newer release. It runs before the directory is locked, and only
  * reads: the code that opens the files would take such a file for damaged and replace it.
  *
- * <p>A file counts as newer only if its checksum is right. A file that is damaged, missing or unreadable is left to
- * the code that opens it.
+ * <p>A file counts as newer only if its checksum is right. A file that is damaged, missing or unreadable is left to the
+ * code that opens it.
  */
 public final class FormatCheck {
     private static final Logger LOG = LoggerFactory.getLogger(FormatCheck.class);

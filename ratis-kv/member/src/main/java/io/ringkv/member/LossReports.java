@@ -97,7 +97,8 @@ public final class LossReports {
     }
 
     /**
-     * Records what a forced recovery has given up. The description names as much as fits, and the file has a line for each item.
+     * Records what a forced recovery has given up. The description names as much as fits, and the file has a line for
+     * each item.
      *
      * @param index that of an entry that was committed
      */

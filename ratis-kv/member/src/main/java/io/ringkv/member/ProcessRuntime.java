@@ -115,8 +115,8 @@ public final class ProcessRuntime<I> {
     }
 
     /**
-     * The runtime of a node's manager. It shares the scheduler, TLS, access control, the shard map and the metrics with the server. It has
-     * its own event loops, so that clients cannot delay heartbeats.
+     * The runtime of a node's manager. It shares the scheduler, TLS, access control, the shard map and the metrics with
+     * the server. It has its own event loops, so that clients cannot delay heartbeats.
      */
     public ProcessRuntime(
             ProcessRuntime<?> server, ProcessConfig config, Startup<DataDirectory<I>> openDirectory, CloseStack closing)

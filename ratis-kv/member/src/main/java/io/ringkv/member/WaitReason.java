@@ -11,7 +11,10 @@ import org.slf4j.LoggerFactory;
 
 /** What keeps a process from forming, joining or reaching its cluster, for its clients, probes and log. Thread-safe. */
 public final class WaitReason {
-    /** The detail of a reason that is "true" if no process has answered with a cluster, or has refused this one's certificate. */
+    /**
+     * The detail of a reason that is "true" if no process has answered with a cluster, or has refused this one's
+     * certificate.
+     */
     public static final String NEW_CLUSTER = "newCluster";
 
     private static final Logger LOG = LoggerFactory.getLogger(WaitReason.class);

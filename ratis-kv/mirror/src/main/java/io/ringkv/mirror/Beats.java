@@ -54,7 +54,9 @@ final class Beats {
         timeline = count == 0 ? 0 : head.keyspace().getTimelines(count - 1).getId();
     }
 
-    /** Forgets what the mirror has reached, because its state may have been replaced. The shard keeps the last report. */
+    /**
+     * Forgets what the mirror has reached, because its state may have been replaced. The shard keeps the last report.
+     */
     synchronized void forget() {
         equalNanos = OptionalLong.empty();
     }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps one mirror equal to its source, in steps that any thread may run, one at a time.
  *
- * <p>Invariant: after a start, a failure or any change of the source's identity, it applies nothing until {@link MirrorStart} has found
- * that the source continues the mirror.
+ * <p>Invariant: after a start, a failure or any change of the source's identity, it applies nothing until
+ * {@link MirrorStart} has found that the source continues the mirror.
  */
 final class Follower {
     private static final long RETRY_MILLIS = 500;
@@ -297,7 +297,10 @@ final class Follower {
         status = new Status(state, refusal);
     }
 
-    /** Records that this process lives. A refusal tells a mirror that it was promoted, deleted or claimed, even without its source. */
+    /**
+     * Records that this process lives. A refusal tells a mirror that it was promoted, deleted or claimed, even without
+     * its source.
+     */
     CompletableFuture<?> beat(long nextMillis) {
         long sentId = id;
         if (sentId == 0) {

@@ -15,8 +15,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the keys of both sides, to see whether a source continues a mirror. The records cannot prove that: a source that was rebuilt
- * or put back from a copy of its files may have passed the same revision again under the same id.
+ * Reads the keys of both sides, to see whether a source continues a mirror. The records cannot prove that: a source
+ * that was rebuilt or put back from a copy of its files may have passed the same revision again under the same id.
  */
 final class KeyComparison {
     private final Iterator<Entry> mirrored;

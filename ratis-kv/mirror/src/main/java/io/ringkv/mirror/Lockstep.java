@@ -16,8 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Runs promotions in step, because their clients move together: no source is fenced while another is still compared, and none refuses
- * renewals while another is still drained. Behind the fence, the others do not wait for a keyspace whose shard is lost.
+ * Runs promotions in step, because their clients move together: no source is fenced while another is still compared,
+ * and none refuses renewals while another is still drained. Behind the fence, the others do not wait for a keyspace
+ * whose shard is lost.
  */
 final class Lockstep {
     /** If no keyspace has advanced for so long, it asks which shards still answer. */
@@ -92,7 +93,10 @@ final class Lockstep {
         requireNotInterrupted();
     }
 
-    /** Waits for all keyspaces but those of lost shards. If no other has anything to gain by that, it waits for those too. */
+    /**
+     * Waits for all keyspaces but those of lost shards. If no other has anything to gain by that, it waits for those
+     * too.
+     */
     private void awaitAnswering() {
         Semaphore ended = new Semaphore(0);
         for (CompletableFuture<Void> stage : stages.values()) {

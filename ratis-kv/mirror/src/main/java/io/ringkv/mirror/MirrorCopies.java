@@ -15,7 +15,10 @@ import java.util.function.Supplier;
 
 /** Makes the copies from which a keyspace follows its source. The methods block. */
 public final class MirrorCopies {
-    /** A watcher resumes after the last event that it has seen, so a first copy begins so many revisions back if the source has them. */
+    /**
+     * A watcher resumes after the last event that it has seen, so a first copy begins so many revisions back if the
+     * source has them.
+     */
     private static final long HISTORY_REVISIONS = 100_000;
 
     private final MirrorSource source;
@@ -30,7 +33,8 @@ public final class MirrorCopies {
     public record Imported(KeyspaceRecord keyspace, boolean skipsRevision) {}
 
     /**
-     * An import is a mirror that ends once it has caught up. It records no role and raises no fence, and stays closed until then.
+     * An import is a mirror that ends once it has caught up. It records no role and raises no fence, and stays closed
+     * until then.
      *
      * @param users checks the users, and returns the step that installs them
      */

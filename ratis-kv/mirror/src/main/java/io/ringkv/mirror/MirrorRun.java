@@ -27,8 +27,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * The process that follows one source or all keyspaces of a cluster. One loop asks for the sources' revisions, and a few threads take
- * turns among the mirrors that have work, so an idle mirror costs only its beats.
+ * The process that follows one source or all keyspaces of a cluster. One loop asks for the sources' revisions, and a
+ * few threads take turns among the mirrors that have work, so an idle mirror costs only its beats.
  */
 public final class MirrorRun {
     /** Each beat is a log entry, so with more mirrors each gets one less often. */
@@ -54,7 +54,10 @@ public final class MirrorRun {
         this.owners = new Owners(targets.listing(), options, workers);
     }
 
-    /** Follows one source. Returns when the mirror has been promoted or the thread is interrupted, and throws if the mirror stops. */
+    /**
+     * Follows one source. Returns when the mirror has been promoted or the thread is interrupted, and throws if the
+     * mirror stops.
+     */
     public void run(String name, MirrorSource source) {
         Follower follower = new Follower(source, targets.keyspace(name), options, owners);
         followers.put(name, follower);
@@ -90,8 +93,8 @@ public final class MirrorRun {
     }
 
     /**
-     * Follows all keyspaces of a cluster, each by itself. Returns when all have been promoted or the thread is interrupted. Throws if
-     * none can be followed, and with {@link MirrorOptions#once} if any cannot.
+     * Follows all keyspaces of a cluster, each by itself. Returns when all have been promoted or the thread is
+     * interrupted. Throws if none can be followed, and with {@link MirrorOptions#once} if any cannot.
      */
     public void runAll(SourceCluster cluster) {
         KeyspaceListing listing = cluster.listing();
@@ -191,7 +194,10 @@ public final class MirrorRun {
                 && followers.values().stream().allMatch(each -> each.status().state() == State.PROMOTED);
     }
 
-    /** Fails if every keyspace has refused this process: its source is wrong, or another process already runs the mirrors. */
+    /**
+     * Fails if every keyspace has refused this process: its source is wrong, or another process already runs the
+     * mirrors.
+     */
     private void requireAnyUse() {
         List<String> refused = namesIn(State.STOPPED, State.LEFT_OUT);
         if (!refused.isEmpty() && refused.size() == followers.size()) {

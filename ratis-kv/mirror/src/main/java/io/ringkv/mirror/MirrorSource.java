@@ -13,8 +13,9 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 /**
- * A running etcd or keyspace, as an import, a mirror and a promotion use it. The methods block, and throw {@link DivergedException} for a
- * revision that the source does not have. Only {@link #head} may be called beside another method.
+ * A running etcd or keyspace, as an import, a mirror and a promotion use it. The methods block, and throw
+ * {@link DivergedException} for a revision that the source does not have. Only {@link #head} may be called beside
+ * another method.
  */
 public interface MirrorSource {
     /** A linearizable read. It fails unless the source is open. */

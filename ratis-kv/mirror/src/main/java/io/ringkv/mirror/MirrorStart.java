@@ -36,7 +36,10 @@ final class MirrorStart {
     private final Replacement replacement;
     private boolean wantsHistory = true;
 
-    /** @param owned receives the id of the keyspace whenever this process has come to own it, and 0 when it has deleted it */
+    /**
+     * @param owned receives the id of the keyspace whenever this process has come to own it, and 0 when it has deleted
+     *     it
+     */
     MirrorStart(
             MirrorSource source,
             MirrorTarget target,

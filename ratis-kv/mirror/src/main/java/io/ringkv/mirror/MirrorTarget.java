@@ -88,7 +88,9 @@ public final class MirrorTarget {
         setLimits(id, mirror.getLimits(), limits.build());
     }
 
-    /** Fails unless the shard would take a put now. The servers check their disk before each step that could carry keys. */
+    /**
+     * Fails unless the shard would take a put now. The servers check their disk before each step that could carry keys.
+     */
     void requireWritable(long id) {
         send(id, MirrorStep.newBuilder().setChanges(MirrorStep.Changes.getDefaultInstance()));
     }

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells whether the process that owns a mirror still runs. No clocks are compared for that: a live process sends a beat for some of its
- * mirrors in each round. Thread-safe.
+ * Tells whether the process that owns a mirror still runs. No clocks are compared for that: a live process sends a beat
+ * for some of its mirrors in each round. Thread-safe.
  */
 final class Owners {
     /** A process that sends no beat for so many rounds has ended. If it was only paused, it loses its mirrors. */

@@ -19,7 +19,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Takes the steps of a {@link PromotionPlan} for one mirror. The methods block, and any thread may call them, one at a time. */
+/**
+ * Takes the steps of a {@link PromotionPlan} for one mirror. The methods block, and any thread may call them, one at a
+ * time.
+ */
 final class Promotion {
     /** Up to this size, all keys are compared once more while the writers wait. */
     private static final long QUICK_BYTES = 8 << 20;
@@ -74,7 +77,10 @@ final class Promotion {
         return new Verdict(name(), options.aborts(), tag, failure, mayBeOpen);
     }
 
-    /** Runs until this step is next, or the attempt has ended. A failure is undone at once, unless it is an interruption. */
+    /**
+     * Runs until this step is next, or the attempt has ended. A failure is undone at once, unless it is an
+     * interruption.
+     */
     void runUntil(Step next) {
         while (step != next && step != Step.END) {
             try {

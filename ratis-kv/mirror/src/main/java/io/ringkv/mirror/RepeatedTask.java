@@ -2,7 +2,10 @@ package io.ringkv.mirror;
 
 import io.ringkv.common.time.NanoClock;
 
-/** Repeats a task every second, or so rarely that it takes a tenth of the time. A task that fails stays due. Not thread-safe. */
+/**
+ * Repeats a task every second, or so rarely that it takes a tenth of the time. A task that fails stays due. Not
+ * thread-safe.
+ */
 final class RepeatedTask {
     private static final long SHORTEST_NANOS = 1_000_000_000;
 

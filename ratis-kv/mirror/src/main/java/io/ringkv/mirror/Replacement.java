@@ -13,9 +13,10 @@ import java.util.Optional;
 /**
  * Replaces the keys, users and limits of a mirror by a new copy of its source. The methods block.
  *
- * <p>Invariant: they are replaced together or not at all, wherever the process is killed. The keys wait beside the former ones, and the
- * keyspace closes with a digest of its former users. The change of the users at the managers then decides: {@link #settle} completes
- * the copy if the users have changed, and discards it otherwise. That needs no source.
+ * <p>Invariant: they are replaced together or not at all, wherever the process is killed. The keys wait beside the
+ * former ones, and the keyspace closes with a digest of its former users. The change of the users at the managers then
+ * decides: {@link #settle} completes the copy if the users have changed, and discards it otherwise. That needs no
+ * source.
  */
 final class Replacement {
     private final MirrorTarget target;

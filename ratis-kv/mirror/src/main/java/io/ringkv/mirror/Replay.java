@@ -28,8 +28,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Brings a keyspace forward to a revision of its source, and compares the two. Several processes may do so at once, because the shard
- * applies each revision only once. The methods block.
+ * Brings a keyspace forward to a revision of its source, and compares the two. Several processes may do so at once,
+ * because the shard applies each revision only once. The methods block.
  */
 final class Replay {
     /** A revision with more changes is sent alone, and its deletions as spans. */
@@ -154,7 +154,10 @@ final class Replay {
         return target.send(id, MirrorStep.newBuilder().setOwner(owner).setChanges(changes));
     }
 
-    /** Events name each deleted key. The mirror's former keys tell which ranges or which lease they were, so that the shard can sweep them. */
+    /**
+     * Events name each deleted key. The mirror's former keys tell which ranges or which lease they were, so that the
+     * shard can sweep them.
+     */
     private Revision withSpans(Revision revision) {
         Revision.Builder result = revision.toBuilder().clearChanges();
         NavigableSet<ByteString> deleted = new TreeSet<>(KeyspaceMessages.KEY_ORDER);
@@ -204,7 +207,8 @@ final class Replay {
     }
 
     /**
-     * Gives the keyspace the leases of the source. It lists its own first, so that a lease which the source then lacks has ended.
+     * Gives the keyspace the leases of the source. It lists its own first, so that a lease which the source then lacks
+     * has ended.
      *
      * @param readsAll whether to read the TTLs of the known leases again, however many there are
      * @return whether it had to change nothing
@@ -243,7 +247,9 @@ final class Replay {
         send(MirrorStep.Changes.newBuilder().setCompact(oldest));
     }
 
-    /** Reads all keys of both sides at {@link #revision}, and throws {@link DivergedException} unless they are equal. */
+    /**
+     * Reads all keys of both sides at {@link #revision}, and throws {@link DivergedException} unless they are equal.
+     */
     void compare() {
         RecordDigest[] digests = {RecordDigest.EMPTY, RecordDigest.EMPTY};
         source.readKeys(revision, key -> digests[0] = digests[0].plus(key));

@@ -79,7 +79,10 @@ public final class SourceCluster {
         return !source.getName().isEmpty() && source.getId() == KeyspaceMirrors.idOf(shards.map(), source.getName());
     }
 
-    /** Whether a keyspace follows or has followed this cluster, or another one at its address, which must not go unreported. */
+    /**
+     * Whether a keyspace follows or has followed this cluster, or another one at its address, which must not go
+     * unreported.
+     */
     boolean isSourceOf(KeyspaceRecord keyspace) {
         KeyspaceMirror.Source source = KeyspaceMirrors.sourceOf(keyspace);
         return has(source) || (!source.getName().isEmpty() && haveMemberInCommon(source.getAddress(), address));
@@ -139,13 +142,17 @@ public final class SourceCluster {
         private final KeyspaceCalls calls;
         private final boolean keepsOwners;
 
-        /** The keyspace that the first head after {@link #disconnect} has found. Reads fail if another takes its name. */
+        /**
+         * The keyspace that the first head after {@link #disconnect} has found. Reads fail if another takes its name.
+         */
         private final AtomicLong id = new AtomicLong();
 
         /** The epoch that the keyspace had then, which is the only one that this source fences. */
         private volatile long epoch;
 
-        /** The version of the cluster's rules at the last exact read since then; older ones may be of a former keyspace. */
+        /**
+         * The version of the cluster's rules at the last exact read since then; older ones may be of a former keyspace.
+         */
         private OptionalLong usersVersion = OptionalLong.empty();
 
         private List<DeletedKeyspace> earlierLives = List.of();

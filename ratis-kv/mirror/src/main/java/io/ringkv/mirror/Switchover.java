@@ -34,7 +34,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Promotes one mirror, or all of a cluster, and then reads both sides for the outcome of each keyspace. The methods block. */
+/**
+ * Promotes one mirror, or all of a cluster, and then reads both sides for the outcome of each keyspace. The methods
+ * block.
+ */
 public final class Switchover {
     /** So often, a command takes the mirrors that have appeared while it ran. */
     private static final int ROUNDS_MAX = 3;
@@ -42,7 +45,10 @@ public final class Switchover {
     /** While writers or lock holders wait, a shard counts as lost if it does not answer within this time. */
     private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-    /** The clients move when the command has ended, so a lease gets this time in addition, and more for each further keyspace. */
+    /**
+     * The clients move when the command has ended, so a lease gets this time in addition, and more for each further
+     * keyspace.
+     */
     private static final int GRACE_MILLIS = 5_000;
 
     private static final int GRACE_MILLIS_PER_KEYSPACE = 5;
@@ -220,7 +226,8 @@ public final class Switchover {
     }
 
     /**
-     * Opens all mirrors of another cluster, and accounts for the keyspaces that a promotion has opened or fenced before.
+     * Opens all mirrors of another cluster, and accounts for the keyspaces that a promotion has opened or fenced
+     * before.
      *
      * @param address of the lost cluster, if the mirrors follow several; empty to take all
      */

@@ -6,7 +6,10 @@ import io.ringkv.rpc.KeyspaceRecord;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Follows the leases without keys, the compactions and the limits of a source, which have no revision. The methods block. */
+/**
+ * Follows the leases without keys, the compactions and the limits of a source, which have no revision. The methods
+ * block.
+ */
 final class Upkeep {
     /** A keyspace whose record is unchanged may still have exchanged a lease without keys. */
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);

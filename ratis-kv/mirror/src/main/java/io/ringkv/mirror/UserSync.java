@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Gives a mirror the users of its source. The methods block.
  *
- * <p>Invariant: it installs only users that belong to the mirror's keys, and none that were changed while the source checked no rights.
- * Users are found by the name of their keyspace, so it reads the records of both sides after them.
+ * <p>Invariant: it installs only users that belong to the mirror's keys, and none that were changed while the source
+ * checked no rights. Users are found by the name of their keyspace, so it reads the records of both sides after them.
  */
 final class UserSync {
     /** No users have this digest. */
@@ -41,7 +41,9 @@ final class UserSync {
 
     private boolean isExposed;
 
-    /** Whether the name was deleted here before, which may have ended certificates and grants that the source accepts. */
+    /**
+     * Whether the name was deleted here before, which may have ended certificates and grants that the source accepts.
+     */
     private boolean hasEarlierLives;
 
     /** Those of the source that the managers were told last, or null. */
@@ -162,7 +164,10 @@ final class UserSync {
         return source.earlierLives();
     }
 
-    /** @param ids of the keyspace to continue. Without any, the step only dates certificates, and gives no grant or role back */
+    /**
+     * @param ids of the keyspace to continue. Without any, the step only dates certificates, and gives no grant or role
+     *     back
+     */
     private Runnable prepareLives(List<Long> ids, List<DeletedKeyspace> lives, Runnable check) {
         return tickets.guard(check, ticket -> () -> target.users.resume(target.name(), ids, lives, ticket));
     }
@@ -173,7 +178,10 @@ final class UserSync {
         return lives.isEmpty() ? Optional.empty() : Optional.of(prepareLives(List.of(), lives, check));
     }
 
-    /** Records that the original of a copy was deleted in the source, so that later certificates stay out after a promotion too. */
+    /**
+     * Records that the original of a copy was deleted in the source, so that later certificates stay out after a
+     * promotion too.
+     */
     void shutOutLaterOwners(Sides sides) {
         if (!target.recordsLineages()
                 || KeyspaceRules.deleted(Waits.result(target.users.read(target.name())), target.name()).stream()
@@ -204,7 +212,8 @@ final class UserSync {
     }
 
     /**
-     * Checks the users for a copy of the source, and returns the step that installs them, unless the keyspace keeps its own.
+     * Checks the users for a copy of the source, and returns the step that installs them, unless the keyspace keeps its
+     * own.
      *
      * @param endsFormer whether the keyspace's present users belong to other keys
      * @param check fails if the keyspace is no longer that of the copy

@@ -12,8 +12,8 @@ import java.util.function.Supplier;
  * Orders the changes of a mirror's users, which the managers keep, with the changes of its record in the shard. The
  * methods block.
  *
- * <p>Invariant: a change that was checked against an earlier record never applies after the users were {@linkplain
- * #read read} for a later one. Its sender sets a ticket before the check, and the reader ends that ticket.
+ * <p>Invariant: a change that was checked against an earlier record never applies after the users were
+ * {@linkplain #read read} for a later one. Its sender sets a ticket before the check, and the reader ends that ticket.
  */
 final class UserTickets {
     /** The following process and a promotion may end each other's tickets while both install the same users. */

@@ -114,11 +114,13 @@ final class NodeAddress {
     }
 
     /**
-     * Returns the entry of the peers, or else of the join addresses, that is this node or, if none is, the address from which it reaches the others.
+     * Returns the entry of the peers, or else of the join addresses, that is this node or, if none is, the address from
+     * which it reaches the others.
      *
      * @param others the peers and join addresses
      * @param isPortGiven whether the operator chose the port; otherwise the only peer on this host decides it
-     * @throws RingKvException {@code INVALID_CONFIG_VALUE} if several peers fit, {@code UNAVAILABLE} if no address has a route
+     * @throws RingKvException {@code INVALID_CONFIG_VALUE} if several peers fit, {@code UNAVAILABLE} if no address has
+     *     a route
      */
     static HostPort find(List<HostPort> peers, List<HostPort> others, int port, boolean isPortGiven, Network network) {
         List<HostPort> named = peers.isEmpty() ? others : peers;

@@ -32,9 +32,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads the backup of {@code ringkv node --restore} into the cluster that was formed for it, and resumes that after a restart.
+ * Loads the backup of {@code ringkv node --restore} into the cluster that was formed for it, and resumes that after a
+ * restart.
  *
- * <p>Invariant: it loads only into closed shards of a cluster that was created from this backup, so a later start with the same setting changes no data.
+ * <p>Invariant: it loads only into closed shards of a cluster that was created from this backup, so a later start with
+ * the same setting changes no data.
  *
  * <p>Threading: started and closed by one thread. The work blocks, and runs in a lane of its own.
  */
@@ -55,7 +57,8 @@ final class NodeRestore {
     private String logged = "";
 
     /**
-     * An empty node checks the backup at once, so that no cluster is formed for a damaged one. Any other node may no longer have it.
+     * An empty node checks the backup at once, so that no cluster is formed for a damaged one. Any other node may no
+     * longer have it.
      *
      * @throws RingKvException if the backup is missing or damaged
      */
@@ -171,7 +174,9 @@ final class NodeRestore {
         return true;
     }
 
-    /** Of the peers that have the backup, the one with the lowest id loads it. Two at once would be correct, but slower. */
+    /**
+     * Of the peers that have the backup, the one with the lowest id loads it. Two at once would be correct, but slower.
+     */
     private static boolean goesFirst(HostPort peer, ServerProcess server) {
         try {
             ProcessIdentity other = ClusterGrpc.newBlockingStub(

@@ -203,7 +203,9 @@ public final class NodeSettings {
         }
     }
 
-    /** A node that has joined under its IP address keeps it, as releases before 0.4 did not look for their host in join. */
+    /**
+     * A node that has joined under its IP address keeps it, as releases before 0.4 did not look for their host in join.
+     */
     private HostPort findAddress(int basePort) {
         HostPort former = registered == null ? null : HostPort.parse(registered.client());
         return former != null
@@ -240,8 +242,8 @@ public final class NodeSettings {
     }
 
     /**
-     * Returns the address to listen on when none is set. The advertised name may not do: a host often resolves its own name to a
-     * loopback address, which other nodes cannot reach.
+     * Returns the address to listen on when none is set. The advertised name may not do: a host often resolves its own
+     * name to a loopback address, which other nodes cannot reach.
      */
     private static String listenHostFor(String advertised) {
         return ProcessSettings.isLoopback(advertised) || advertised.matches("[0-9.]+|.*:.*")

@@ -7,7 +7,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A running manager. If it was replaced while it was down, or its node is drained, it restarts as a standby. Thread-safe. */
+/**
+ * A running manager. If it was replaced while it was down, or its node is drained, it restarts as a standby.
+ * Thread-safe.
+ */
 public final class RestartingManager implements RunningProcess {
 
     private final Supplier<ManagerProcess> starter;

@@ -10,8 +10,8 @@ import java.util.Set;
  * ({@code settled}: it was still the same); commit index; voters. A division that was taken away meanwhile is no longer
  * RUNNING, so a reference kept too long cannot answer as if it were alive.
  *
- * @param running the life cycle is RUNNING. The role is not enough: a closed division still calls itself leader
- *     (Ratis: {@code RoleInfo} is not reset by {@code RaftServerImpl#close})
+ * @param running the life cycle is RUNNING. The role is not enough: a closed division still calls itself leader (Ratis:
+ *     {@code RoleInfo} is not reset by {@code RaftServerImpl#close})
  * @param lifeCycle human-readable name of the life cycle
  * @param role human-readable name of the role
  * @param term current term

@@ -7,13 +7,13 @@ import java.util.Objects;
  * load.
  *
  * <p>Whether the entry may be in a log is <em>not</em> read off the type of Ratis' exception, because the same types
- * stand for both: {@code NotLeaderException} is answered before the append (Ratis: {@code
- * RaftServerImpl#checkLeaderState}) and for entries appended by a leader that stepped down ({@code
- * PendingRequests#sendNotLeaderResponses}) or whose tail was cut ({@code RaftServerImpl#notifyTruncatedLogEntry});
- * {@code ResourceUnavailableException} before the append, and after it when the leader stopped meanwhile ({@code
- * RaftServerImpl#appendTransaction}, "add a pending write request"). It is decided by whether the state machine was
- * asked to prepare the append, which the log does under its own lock right before it appends ({@code
- * RaftLogBase#appendImpl}).
+ * stand for both: {@code NotLeaderException} is answered before the append (Ratis:
+ * {@code RaftServerImpl#checkLeaderState}) and for entries appended by a leader that stepped down
+ * ({@code PendingRequests#sendNotLeaderResponses}) or whose tail was cut
+ * ({@code RaftServerImpl#notifyTruncatedLogEntry}); {@code ResourceUnavailableException} before the append, and after
+ * it when the leader stopped meanwhile ({@code RaftServerImpl#appendTransaction}, "add a pending write request"). It is
+ * decided by whether the state machine was asked to prepare the append, which the log does under its own lock right
+ * before it appends ({@code RaftLogBase#appendImpl}).
  */
 public final class ProposalException extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -6,8 +6,8 @@ import java.util.Objects;
 /**
  * The id and Raft address of a voter.
  *
- * <p>The address is the one that the member had when it was added. Connections go to its current one, which {@link
- * RaftNode#addresses} knows.
+ * <p>The address is the one that the member had when it was added. Connections go to its current one, which
+ * {@link RaftNode#addresses} knows.
  *
  * @param id identity of the process (a server or manager id), not zero
  * @param address {@code host:port} of its Raft port, as others reach it

@@ -17,8 +17,8 @@ public final class RatisRequests {
 
     /**
      * Like {@link #outcome}, but never completes on the thread of Ratis that replies. Ratis replies to a leadership
-     * transfer or a change of voters while it holds the division's monitor. If the caller then sent its next request
-     * on that thread, it would wait forever for another thread that needs the monitor (Ratis:
+     * transfer or a change of voters while it holds the division's monitor. If the caller then sent its next request on
+     * that thread, it would wait forever for another thread that needs the monitor (Ratis:
      * {@code RaftServerImpl#executeSubmitServerRequestAsync}).
      */
     public static CompletableFuture<Void> outcomeOnOtherThread(Request request) {
@@ -26,8 +26,8 @@ public final class RatisRequests {
     }
 
     /**
-     * Ratis reports failures in three ways: thrown, as an unsuccessful reply, or through the future. All of them fail the
-     * returned future.
+     * Ratis reports failures in three ways: thrown, as an unsuccessful reply, or through the future. All of them fail
+     * the returned future.
      */
     public static CompletableFuture<Void> outcome(Request request) {
         CompletableFuture<Void> outcome = new CompletableFuture<>();

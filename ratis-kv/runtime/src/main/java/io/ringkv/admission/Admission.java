@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The shares of the keyspaces on one server, and the record of who waits and why. Thread-safe.
  *
- * <p>The etcd ports see only this server's clients, whereas the keyspaces of a shard meet at its leader, whichever nodes
- * their clients use. So each of the two places has its own {@link FairShares}.
+ * <p>The etcd ports see only this server's clients, whereas the keyspaces of a shard meet at its leader, whichever
+ * nodes their clients use. So each of the two places has its own {@link FairShares}.
  */
 public final class Admission {
     private static final Logger LOG = LoggerFactory.getLogger(Admission.class);

@@ -1,6 +1,9 @@
 package io.ringkv.admission;
 
-/** The one signal by which a server paces its background work and sheds calls. Thread-safe, and cheap enough to ask for each request. */
+/**
+ * The one signal by which a server paces its background work and sheds calls. Thread-safe, and cheap enough to ask for
+ * each request.
+ */
 public interface CpuPressure {
     /** For a process that serves no requests. */
     CpuPressure NONE = new CpuPressure() {

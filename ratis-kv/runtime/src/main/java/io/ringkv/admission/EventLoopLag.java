@@ -1,16 +1,17 @@
 package io.ringkv.admission;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.ScheduledExecutorService;
 
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.fairness.PressureController;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Measures {@link CpuPressure} as the time by which a timer on an event loop is late. That covers both the loop's own backlog and its wait for a
- * core, also under a CPU quota. It measures only while somebody asks, so that an idle server is not woken.
+ * Measures {@link CpuPressure} as the time by which a timer on an event loop is late. That covers both the loop's own
+ * backlog and its wait for a core, also under a CPU quota. It measures only while somebody asks, so that an idle server
+ * is not woken.
  */
 public final class EventLoopLag implements CpuPressure {
     private static final long PROBE_NANOS = 10_000_000;

@@ -52,8 +52,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariant: a server that restarts never serves unchecked while authentication is enabled. The managers enable it
  * only after every server has stored rules with an admin. A server that starts with such rules, still disabled, may
- * have missed that change, so it waits for a manager. So does any process whose rules are damaged or
- * have gone missing.
+ * have missed that change, so it waits for a manager. So does any process whose rules are damaged or have gone missing.
  */
 public final class AccessControl implements SignIn, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
@@ -162,7 +161,10 @@ public final class AccessControl implements SignIn, AutoCloseable {
         return newer.getVersion() > policy().version() && enforce(new Policy(newer));
     }
 
-    /** Takes a delta from the leading manager, unless the rules have changed since it was asked for. The next one then starts from those. */
+    /**
+     * Takes a delta from the leading manager, unless the rules have changed since it was asked for. The next one then
+     * starts from those.
+     */
     public synchronized void follow(AccessDelta delta) {
         if (delta.getFromFingerprint() == policy().fingerprint()) {
             enforce(policy().with(delta));

@@ -155,7 +155,9 @@ final class CallGuard implements ServerInterceptor {
             return new CheckedListener<>(service) {
                 private boolean isRefused;
 
-                /** A user's small request is parsed even without the right, so that the audit log says what it tried. */
+                /**
+                 * A user's small request is parsed even without the right, so that the audit log says what it tried.
+                 */
                 @Override
                 public void beforeParsing(int bytes) {
                     caller.require(bytes <= Limits.MAX_KEY_BYTES ? Requirement.USER : requirement, methodName());

@@ -124,8 +124,8 @@ public final class Caller {
     }
 
     /**
-     * A view of a member's client whose requests have this caller's rights and address. Take a new one for each request:
-     * that is cheap, and notices a changed password or a deleted token.
+     * A view of a member's client whose requests have this caller's rights and address. Take a new one for each
+     * request: that is cheap, and notices a changed password or a deleted token.
      *
      * @throws RingKvException as {@link #require}
      */
@@ -258,8 +258,8 @@ public final class Caller {
      * The rights that apply to a request now.
      *
      * @param request for whom this one request is made; null if it does not say
-     * @throws RingKvException UNAUTHENTICATED or PERMISSION_DENIED; or, for a while, SIGN_IN_PENDING, SIGN_IN_THROTTLED,
-     *     OVERLOADED or STARTING
+     * @throws RingKvException UNAUTHENTICATED or PERMISSION_DENIED; or, for a while, SIGN_IN_PENDING,
+     *     SIGN_IN_THROTTLED, OVERLOADED or STARTING
      */
     @SuppressWarnings("ReferenceEquality") // each version of the rules has one policy
     public Rights rights(@Nullable OnBehalfOf request) {
@@ -389,7 +389,10 @@ public final class Caller {
         return home + " after " + access.policy.deleted(home).lastMillis();
     }
 
-    /** Anybody can cause a refusal, so none uses the admins' share. Each user of the cluster has one, and all others one together. */
+    /**
+     * Anybody can cause a refusal, so none uses the admins' share. Each user of the cluster has one, and all others one
+     * together.
+     */
     private String shareOfRefusal(@Nullable OnBehalfOf request) {
         String user = userOf(request);
         // On an etcd port, a user of the cluster would share with the clients that deleted tenants have left running.

@@ -5,7 +5,10 @@ import io.ringkv.auth.rules.Policy;
 import io.ringkv.common.time.NanoClock;
 import org.jspecify.annotations.Nullable;
 
-/** What a {@link Caller} is checked against, and where its actions are audited. Only {@link AccessControl} changes it. Thread-safe. */
+/**
+ * What a {@link Caller} is checked against, and where its actions are audited. Only {@link AccessControl} changes it.
+ * Thread-safe.
+ */
 final class Enforcement {
     final Authenticator authenticator;
     final AuditLog audit;

@@ -28,7 +28,8 @@ public final class MemberClient implements AutoCloseable {
      *
      * @param name what the client is for, as servers log it
      * @param address the client address of this process
-     * @param loop completes the client's futures; it must add no credentials, and the caller closes it after this client
+     * @param loop completes the client's futures; it must add no credentials, and the caller closes it after this
+     *     client
      */
     public MemberClient(String name, HostPort address, EventLoops loop, long openBytesMax, SignIn signIn) {
         this.options = () -> ClientOptions.builder()

@@ -16,8 +16,8 @@ import java.util.function.Predicate;
 /**
  * Turns the steps of a deletion, which has many on many shards, into one entry of one audit log. Thread-safe.
  *
- * <p>Invariant: a step is dropped only when its own user says that the deletion has ended, after one leader has written the
- * entry. If the client dies first, each process logs the steps that it has seen, with the result INCOMPLETE.
+ * <p>Invariant: a step is dropped only when its own user says that the deletion has ended, after one leader has written
+ * the entry. If the client dies first, each process logs the steps that it has seen, with the result INCOMPLETE.
  */
 final class OpenDeletions {
     /** A client sends its next step at once, but the last of the other shards may need an election first. */

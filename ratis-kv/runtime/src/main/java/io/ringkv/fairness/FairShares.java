@@ -22,8 +22,8 @@ import java.util.function.Consumer;
  * <ul>
  *   <li>A keyspace that has been alone for {@link ShareController#PATIENCE_NANOS} never waits, and an idle one has no
  *       state.
- *   <li>The reads, the writes, the watches and the exempt work of a keyspace have separate accounts, so a flood of one kind does not
- *       starve the others.
+ *   <li>The reads, the writes, the watches and the exempt work of a keyspace have separate accounts, so a flood of one
+ *       kind does not starve the others.
  * </ul>
  */
 public final class FairShares {
@@ -32,10 +32,16 @@ public final class FairShares {
 
     static final long WINDOW_NANOS = 100_000_000;
 
-    /** Waits end at multiples of this. A steady trickle would keep a log entry in flight, for which every other write would have to wait. */
+    /**
+     * Waits end at multiples of this. A steady trickle would keep a log entry in flight, for which every other write
+     * would have to wait.
+     */
     private static final long BATCH_NANOS = 20_000_000;
 
-    /** Exempt and deferrable work owes at most this time, which even the shortest lease can spare. So none is ever refused. */
+    /**
+     * Exempt and deferrable work owes at most this time, which even the shortest lease can spare. So none is ever
+     * refused.
+     */
     private static final long EXEMPT_DEBT_NANOS_MAX = 1_000_000_000;
 
     private static final int EXEMPT = 3;
@@ -60,7 +66,10 @@ public final class FairShares {
         boolean isHeld;
         long waitedNanos;
 
-        /** Whether it is one of those that the limit protects. Its rate rises as they recover, and must not run into the limit. */
+        /**
+         * Whether it is one of those that the limit protects. Its rate rises as they recover, and must not run into the
+         * limit.
+         */
         boolean isSpared;
 
         /** For each {@linkplain #accountOf account}, when its work so far is paid for at the limit. */
@@ -136,7 +145,10 @@ public final class FairShares {
         review(nowNanos);
     }
 
-    /** Returns how long the work must wait before it begins, or {@link #REFUSED} if that is more than half of its timeout. */
+    /**
+     * Returns how long the work must wait before it begins, or {@link #REFUSED} if that is more than half of its
+     * timeout.
+     */
     public long admit(Work work, long timeoutNanos, long nowNanos) {
         if (limit == UNLIMITED || work.kind().isExempt()) {
             return 0;
@@ -180,8 +192,8 @@ public final class FairShares {
     }
 
     /**
-     * Counts watch events that were sent, and returns how long the next ones must wait. They delay the keyspace's writes but do not queue
-     * behind them, so its writers are slowed before its watchers fall behind.
+     * Counts watch events that were sent, and returns how long the next ones must wait. They delay the keyspace's
+     * writes but do not queue behind them, so its writers are slowed before its watchers fall behind.
      */
     public synchronized long sent(String keyspace, long cost, long nowNanos) {
         Usage usage = usageOf(keyspace, nowNanos);

@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Supplier;
 
 /**
- * Remembers which leases were renewed within the last quarter of their TTL. Clients renew after a third, so a renewal of
- * such a lease can wait for its keyspace's share, while no other renewal must. Thread-safe; the time is passed in.
+ * Remembers which leases were renewed within the last quarter of their TTL. Clients renew after a third, so a renewal
+ * of such a lease can wait for its keyspace's share, while no other renewal must. Thread-safe; the time is passed in.
  *
  * <p>Its size is fixed. A lease that it has forgotten counts as due, which is the safe mistake.
  */

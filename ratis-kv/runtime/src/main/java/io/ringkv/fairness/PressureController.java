@@ -1,8 +1,8 @@
 package io.ringkv.fairness;
 
 /**
- * Decides from the lag of an event loop whether the CPU is short, and which share of its time a background job may work. The share falls
- * quickly and rises slowly, as the window of TCP does. Pure, and not thread-safe.
+ * Decides from the lag of an event loop whether the CPU is short, and which share of its time a background job may
+ * work. The share falls quickly and rises slowly, as the window of TCP does. Pure, and not thread-safe.
  *
  * <p>Invariant: the share is at least {@link #SHARE_MIN}, so every job finishes.
  */

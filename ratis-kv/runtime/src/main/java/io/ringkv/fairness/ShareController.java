@@ -10,7 +10,8 @@ package io.ringkv.fairness;
  * <ul>
  *   <li>The limit never falls below the rate of those that it protects, or below an eighth of what the busiest keyspace
  *       had.
- *   <li>A latency that the lowest limit does not cure becomes the usual one, so a slow disk limits no keyspace for long.
+ *   <li>A latency that the lowest limit does not cure becomes the usual one, so a slow disk limits no keyspace for
+ *       long.
  * </ul>
  */
 final class ShareController {

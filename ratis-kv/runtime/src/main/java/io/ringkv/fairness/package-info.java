@@ -1,4 +1,6 @@
-/** Decides how long a request of a keyspace or a background job waits, so that neither slows the other callers. Pure. */
+/**
+ * Decides how long a request of a keyspace or a background job waits, so that neither slows the other callers. Pure.
+ */
 @NullMarked
 package io.ringkv.fairness;
 

@@ -11,7 +11,8 @@ import org.slf4j.LoggerFactory;
  * How many incoming connections a process accepts. They must not take the file descriptors that logs and stores need,
  * nor fill a small heap, because either ends the process.
  *
- * @param allPorts the limit of all ports together, except those of Raft. Each port may take three quarters of what the others leave
+ * @param allPorts the limit of all ports together, except those of Raft. Each port may take three quarters of what the
+ *     others leave
  * @param perRaftPort the limit of each Raft port, which clients must not be able to use up
  */
 public record ConnectionBudget(int allPorts, int perRaftPort) {
@@ -67,7 +68,10 @@ public record ConnectionBudget(int allPorts, int perRaftPort) {
         CONNECTIONS.take(null, OF_PROCESS.takenBy(openTables, OPEN_FILES_MAX) - before);
     }
 
-    /** Tables have a quarter of the descriptors that the ports leave. Beyond that they take those of the ports, but never the last. */
+    /**
+     * Tables have a quarter of the descriptors that the ports leave. Beyond that they take those of the ports, but
+     * never the last.
+     */
     int takenBy(int tables, long openFilesMax) {
         return bounded(tables - (openFilesMax - FIXED_FILES - allPorts) / 4, 0, allPorts - 2 * PER_PORT_MIN);
     }
@@ -91,7 +95,9 @@ public record ConnectionBudget(int allPorts, int perRaftPort) {
         return budget;
     }
 
-    /** The soft limit, which the JVM has raised to the hard limit; the largest value if there is none or it is unknown. */
+    /**
+     * The soft limit, which the JVM has raised to the hard limit; the largest value if there is none or it is unknown.
+     */
     private static long openFilesMax() {
         try {
             long limit = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix

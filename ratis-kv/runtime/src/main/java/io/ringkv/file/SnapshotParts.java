@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Further files of a snapshot, beside its main file and named {@code MAIN.ID.part}. Equal ids stand for equal contents.
  *
- * <p>Invariant: the parts are written, moved and sent before the main file and deleted after it, so a snapshot is complete if its main
- * file exists.
+ * <p>Invariant: the parts are written, moved and sent before the main file and deleted after it, so a snapshot is
+ * complete if its main file exists.
  */
 public final class SnapshotParts {
     private static final Pattern NAME = Pattern.compile("(.+)(\\.[0-9a-f]{16}\\.part)");
@@ -68,7 +68,10 @@ public final class SnapshotParts {
         }
     }
 
-    /** Reads every byte of a snapshot's parts, as a transfer does. Verifying its records skips the bytes that are not in use. */
+    /**
+     * Reads every byte of a snapshot's parts, as a transfer does. Verifying its records skips the bytes that are not in
+     * use.
+     */
     public static void requireReadable(Path main) throws IOException {
         for (Path part : list(main)) {
             try (InputStream in = Files.newInputStream(part)) {

@@ -8,11 +8,11 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
- * The one rule for which servers are <em>cold</em>: so much younger than another that their JIT compilers have done far less. Elections, leadership
- * transfers, the balancer and replication give such a server the easy role.
+ * The one rule for which servers are <em>cold</em>: so much younger than another that their JIT compilers have done far
+ * less. Elections, leadership transfers, the balancer and replication give such a server the easy role.
  *
- * <p>Invariants: the oldest server is never cold, and as all grow older a server never becomes cold again. So the rule cannot leave a shard
- * without a candidate, or move a leader back and forth.
+ * <p>Invariants: the oldest server is never cold, and as all grow older a server never becomes cold again. So the rule
+ * cannot leave a shard without a candidate, or move a leader back and forth.
  */
 public final class Warmth {
     /** The uptime of a server that does not tell its own, as before release 0.7. It counts as warm. */
@@ -31,7 +31,10 @@ public final class Warmth {
         return ManagementFactory.getRuntimeMXBean().getUptime();
     }
 
-    /** Those that have run for less than two minutes, while another has run half as long again, and at least 10 s longer. */
+    /**
+     * Those that have run for less than two minutes, while another has run half as long again, and at least 10 s
+     * longer.
+     */
     public static <T> Set<T> coldAmong(Collection<T> servers, ToLongFunction<T> uptimeMillis) {
         long longest = servers.stream().mapToLong(uptimeMillis).max().orElse(0);
         return servers.stream()

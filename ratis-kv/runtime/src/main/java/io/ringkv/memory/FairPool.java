@@ -8,16 +8,19 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts an amount, usually bytes, against a limit, and gives each owner at most its {@linkplain #isShareUsedUp share}. An owner is usually the
- * tag of a user. Null stands for members, and for all clients while authentication is disabled; only the limit applies to it.
- * Thread-safe.
+ * Counts an amount, usually bytes, against a limit, and gives each owner at most its {@linkplain #isShareUsedUp share}.
+ * An owner is usually the tag of a user. Null stands for members, and for all clients while authentication is disabled;
+ * only the limit applies to it. Thread-safe.
  */
 public final class FairPool {
     private final long limit;
     private final AtomicLong used = new AtomicLong();
     private final Map<Object, Long> byOwner = new ConcurrentHashMap<>();
 
-    /** An owner in a group. The group has one share, which its members divide by the same rule, so more members gain it nothing. */
+    /**
+     * An owner in a group. The group has one share, which its members divide by the same rule, so more members gain it
+     * nothing.
+     */
     public record Member(Object group, Object name) {}
 
     /** @throws IllegalArgumentException if the limit is not positive */
@@ -78,9 +81,9 @@ public final class FairPool {
     }
 
     /**
-     * Whether a client that holds this much may start work whose size is not known in advance. It may hold neither more than its own
-     * maximum nor more than is left for all others. A client that holds nothing may exceed the limit, so that every client makes
-     * progress, but only up to twice the limit, because thousands may arrive at once.
+     * Whether a client that holds this much may start work whose size is not known in advance. It may hold neither more
+     * than its own maximum nor more than is left for all others. A client that holds nothing may exceed the limit, so
+     * that every client makes progress, but only up to twice the limit, because thousands may arrive at once.
      */
     public boolean leavesRoom(long held, long heldMax) {
         long total = used.get();

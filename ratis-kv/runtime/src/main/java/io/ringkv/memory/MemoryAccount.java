@@ -3,14 +3,20 @@ package io.ringkv.memory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one connection or call holds of the {@link PortMemory}, on behalf of its user. A connection can stop reading, so it asks
- * {@link #allows} and waits. A call asks {@link #tryHold}, and tries again or is refused. Confined to one event loop.
+ * What one connection or call holds of the {@link PortMemory}, on behalf of its user. A connection can stop reading, so
+ * it asks {@link #allows} and waits. A call asks {@link #tryHold}, and tries again or is refused. Confined to one event
+ * loop.
  */
 public final class MemoryAccount {
-    /** What a connection may hold whatever the others hold, so that health probes and small requests are always served. */
+    /**
+     * What a connection may hold whatever the others hold, so that health probes and small requests are always served.
+     */
     public static final int ALLOWANCE_BYTES = 16 << 10;
 
-    /** Enough for a request that its client may send without waiting for the flow-control window, and for its parsed form. */
+    /**
+     * Enough for a request that its client may send without waiting for the flow-control window, and for its parsed
+     * form.
+     */
     private static final int RESERVE_BYTES_PER_CALL = 192 << 10;
 
     private final PortMemory memory;
@@ -79,9 +85,10 @@ public final class MemoryAccount {
     /**
      * Takes bytes for a call if they are available, and returns whether it did.
      *
-     * @param mayUseReserve whether a small amount may come from the reserve, which large replies and slow clients cannot use up
-     * @param largestBytes what a call must be able to hold even if the pool is smaller. It gets more than the pool only while all
-     *     others hold at most half of the pool, and so only one call does at a time.
+     * @param mayUseReserve whether a small amount may come from the reserve, which large replies and slow clients
+     *     cannot use up
+     * @param largestBytes what a call must be able to hold even if the pool is smaller. It gets more than the pool only
+     *     while all others hold at most half of the pool, and so only one call does at a time.
      */
     public boolean tryHold(long bytes, boolean mayUseReserve, long largestBytes) {
         if (pool.tryTake(user, bytes)) {

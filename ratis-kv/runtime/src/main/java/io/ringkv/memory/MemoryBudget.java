@@ -3,8 +3,8 @@ package io.ringkv.memory;
 /**
  * Divides the memory of one server among its {@linkplain Use uses}, and derives how many replicas fit. Pure.
  *
- * <p>Invariant: the limits of all uses add up to at most the budget, if that is 56 MiB or more. Whatever a use gets above its share,
- * because of its minimum, a setting or the number of replicas, is taken from the write buffers.
+ * <p>Invariant: the limits of all uses add up to at most the budget, if that is 56 MiB or more. Whatever a use gets
+ * above its share, because of its minimum, a setting or the number of replicas, is taken from the write buffers.
  *
  * <p>Each replica also has a log write buffer in direct memory. An eighth of the direct memory is left to the network.
  *
@@ -49,7 +49,10 @@ public record MemoryBudget(long heapBytes, long directBytes) {
         REQUESTS(3, 8),
         RESULTS(4, 4),
         OTHER_PORTS(8, 8),
-        /** Connections, a few objects for each watch, and the process itself. Their numbers are limited, not their bytes. */
+        /**
+         * Connections, a few objects for each watch, and the process itself. Their numbers are limited, not their
+         * bytes.
+         */
         REST(4, 0);
 
         private final int parts;
@@ -79,7 +82,8 @@ public record MemoryBudget(long heapBytes, long directBytes) {
     }
 
     /**
-     * The budget of a server in a process with these limits. It gets the same fraction of the direct memory as of the heap.
+     * The budget of a server in a process with these limits. It gets the same fraction of the direct memory as of the
+     * heap.
      *
      * @param configuredBytes the setting {@code memory.budget}; 0 for the whole heap
      */
@@ -156,8 +160,9 @@ public record MemoryBudget(long heapBytes, long directBytes) {
     }
 
     /**
-     * The limit of the requests and replies of the HTTP, JSON lines, Redis and etcd ports, of running scripts and of forwarded calls.
-     * These pass through a client port, so they would block themselves if they could use up {@link #requestBytes}.
+     * The limit of the requests and replies of the HTTP, JSON lines, Redis and etcd ports, of running scripts and of
+     * forwarded calls. These pass through a client port, so they would block themselves if they could use up
+     * {@link #requestBytes}.
      */
     public long otherPortBytes() {
         return bytes(Use.OTHER_PORTS);

@@ -6,8 +6,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory that the HTTP, JSON lines, Redis and etcd ports, scripts and forwarded calls of one member share. Each connection or
- * call charges it through a {@link MemoryAccount}. Thread-safe.
+ * The memory that the HTTP, JSON lines, Redis and etcd ports, scripts and forwarded calls of one member share. Each
+ * connection or call charges it through a {@link MemoryAccount}. Thread-safe.
  */
 public final class PortMemory {
     private static final int RESERVE_DIVISOR = 8;
@@ -34,12 +34,18 @@ public final class PortMemory {
         return pool;
     }
 
-    /** Counts what the large calls that could wait have taken of the pool. They get half of it, so that a burst of them leaves room for all others. */
+    /**
+     * Counts what the large calls that could wait have taken of the pool. They get half of it, so that a burst of them
+     * leaves room for all others.
+     */
     public FairPool turns() {
         return turns;
     }
 
-    /** Counts what requests hold of the pool while they wait for a turn. They get a third, and so one keyspace a quarter, so that calls with a turn can finish. */
+    /**
+     * Counts what requests hold of the pool while they wait for a turn. They get a third, and so one keyspace a
+     * quarter, so that calls with a turn can finish.
+     */
     public FairPool queue() {
         return queue;
     }
@@ -53,7 +59,10 @@ public final class PortMemory {
         return pool.used() + reserve.used();
     }
 
-    /** Lets the account exceed the limit if no other does. Otherwise returns false, and runs the callback when memory is freed. */
+    /**
+     * Lets the account exceed the limit if no other does. Otherwise returns false, and runs the callback when memory is
+     * freed.
+     */
     synchronized boolean exceedOrWait(Object account, BooleanSupplier fits, Runnable wake) {
         // Another thread may just have freed memory, and found no account waiting.
         if (fits.getAsBoolean()) {

@@ -5,7 +5,10 @@ import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.function.LongSupplier;
 
-/** The total time for which the garbage collector has stopped this JVM. Cheap enough to read for each request. Thread-safe. */
+/**
+ * The total time for which the garbage collector has stopped this JVM. Cheap enough to read for each request.
+ * Thread-safe.
+ */
 public final class PauseTime {
     /** The JVM counts whole milliseconds, so asking it more often would tell nothing new. */
     private static final long REFRESH_NANOS = 1_000_000;

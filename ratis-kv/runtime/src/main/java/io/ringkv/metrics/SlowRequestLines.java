@@ -15,8 +15,8 @@ public final class SlowRequestLines {
     private long skipped;
 
     /**
-     * Returns how many requests were skipped since the last line, or {@link #SKIPPED}. A request that took twice as long
-     * as the last one in the log need not wait, or the first of a stall would hide its worst.
+     * Returns how many requests were skipped since the last line, or {@link #SKIPPED}. A request that took twice as
+     * long as the last one in the log need not wait, or the first of a stall would hide its worst.
      */
     public synchronized long take(long nowNanos, long tookNanos) {
         if (tookNanos < 2 * lastTookNanos && nowNanos - lastAtNanos < INTERVAL_NANOS) {

@@ -64,8 +64,8 @@ public final class DataDirectory<I> implements AutoCloseable {
      * Opens and locks a directory. A missing or empty directory gets a new identity.
      *
      * @param fresh creates the identity of a new process
-     * @throws RingKvException {@code DATA_DIRECTORY_LOCKED}, {@code DATA_DIRECTORY_FOREIGN} or {@code
-     *     DATA_DIRECTORY_UNREADABLE}
+     * @throws RingKvException {@code DATA_DIRECTORY_LOCKED}, {@code DATA_DIRECTORY_FOREIGN} or
+     *     {@code DATA_DIRECTORY_UNREADABLE}
      */
     public static <I> DataDirectory<I> open(Path directory, IdentityFormat<I> format, Supplier<I> fresh) {
         Path path = directory.toAbsolutePath().normalize();
@@ -86,7 +86,9 @@ public final class DataDirectory<I> implements AutoCloseable {
         }
     }
 
-    /** Reads the identity without locking or changing the directory. Returns null if that fails; {@link #open} says why. */
+    /**
+     * Reads the identity without locking or changing the directory. Returns null if that fails; {@link #open} says why.
+     */
     public static <I> @Nullable I peek(Path directory, IdentityFormat<I> format) {
         try {
             return read(directory, directory.resolve(IDENTITY), format).identity();
@@ -233,7 +235,8 @@ public final class DataDirectory<I> implements AutoCloseable {
     }
 
     /**
-     * Records durably that access rules are stored here. Cheap if that is already recorded. May be called from any thread.
+     * Records durably that access rules are stored here. Cheap if that is already recorded. May be called from any
+     * thread.
      *
      * @throws RingKvException {@code DATA_DIRECTORY_UNREADABLE} if it cannot be written
      */
@@ -266,7 +269,9 @@ public final class DataDirectory<I> implements AutoCloseable {
         }
     }
 
-    /** The format that an identity file states: 0 if the file is damaged, and null if it is not of this kind of process. */
+    /**
+     * The format that an identity file states: 0 if the file is damaged, and null if it is not of this kind of process.
+     */
     public static @Nullable Integer formatOf(Path identity, String kind) throws IOException {
         String text = new String(Files.readAllBytes(identity), StandardCharsets.UTF_8);
         try {

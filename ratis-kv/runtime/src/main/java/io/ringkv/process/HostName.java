@@ -17,7 +17,10 @@ public final class HostName {
 
     private HostName() {}
 
-    /** The advertised name without its domain, or this machine's name if the address has none. May block on the first call. */
+    /**
+     * The advertised name without its domain, or this machine's name if the address has none. May block on the first
+     * call.
+     */
     public static String of(String clientAddress) {
         return of(HostPort.parse(clientAddress).host(), () -> Machine.NAME);
     }

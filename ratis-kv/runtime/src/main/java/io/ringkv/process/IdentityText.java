@@ -10,9 +10,9 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes and decodes the identity file: human-readable {@code key: value} lines, followed by a checksum over
- * all preceding lines. Its format is the highest feature level that the data directory may hold, so that a release
- * that does not support that level refuses to start.
+ * Encodes and decodes the identity file: human-readable {@code key: value} lines, followed by a checksum over all
+ * preceding lines. Its format is the highest feature level that the data directory may hold, so that a release that
+ * does not support that level refuses to start.
  */
 final class IdentityText {
 

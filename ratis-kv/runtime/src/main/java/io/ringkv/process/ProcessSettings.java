@@ -154,8 +154,8 @@ public final class ProcessSettings {
     }
 
     /**
-     * Rejects a loopback host for a process that joins a remote cluster with a new address. The other members could
-     * not reach it.
+     * Rejects a loopback host for a process that joins a remote cluster with a new address. The other members could not
+     * reach it.
      *
      * @param join the addresses of the cluster; empty if there is no cluster yet
      * @throws RingKvException {@code INVALID_CONFIG_VALUE}

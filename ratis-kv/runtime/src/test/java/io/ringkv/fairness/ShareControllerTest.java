@@ -8,9 +8,10 @@ import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
 /**
- * Transcripts of the controller. Left of the arrow is a window: its milliseconds, the requests per second of the busiest
- * keyspace and of the others, how many keyspaces are held, and the number and the milliseconds of the others' writes.
- * Right of it are the verdict, the state, the limit in requests per second, and the usual milliseconds of a write.
+ * Transcripts of the controller. Left of the arrow is a window: its milliseconds, the requests per second of the
+ * busiest keyspace and of the others, how many keyspaces are held, and the number and the milliseconds of the others'
+ * writes. Right of it are the verdict, the state, the limit in requests per second, and the usual milliseconds of a
+ * write.
  */
 class ShareControllerTest {
     private static void assertTranscript(String expected) {

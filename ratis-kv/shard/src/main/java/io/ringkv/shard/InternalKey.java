@@ -25,7 +25,9 @@ public final class InternalKey {
     /** Kind of the commit records of transactions. */
     public static final byte COMMIT = 4;
 
-    /** Kind of the sessions in a split's handover. Live sessions are beside the store, and use this kind in the digest. */
+    /**
+     * Kind of the sessions in a split's handover. Live sessions are beside the store, and use this kind in the digest.
+     */
     public static final byte SESSION = 5;
 
     /** Kind of the shard's control record. The meta lives beside the store, and uses this kind in the digest. */

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param revision shard revision of the change, or the present revision of the key after a refused condition; 0 = none
  * @param number second number of the result (counter value, version count, session id), see {@code operation.proto}
  * @param failedIndex item of a batch that refused, else 0
- * @param current encoded {@code ringkv.v1.Entry} of the present record after a refused condition, or the result of a CUT; only on the first
- *     answer, never on a duplicate; null when the key is absent or the outcome carries none
+ * @param current encoded {@code ringkv.v1.Entry} of the present record after a refused condition, or the result of a
+ *     CUT; only on the first answer, never on a duplicate; null when the key is absent or the outcome carries none
  * @param session session in which the operation was executed, 0 = none
  * @param duplicate whether the outcome was found in the session table: nothing was applied now
  */
@@ -38,7 +38,9 @@ public record OperationOutcome(
         return id == session ? this : new OperationOutcome(code, revision, number, failedIndex, current, id, duplicate);
     }
 
-    /** Whether it is the final answer of its request. Otherwise nothing has changed, and the request may be sent again. */
+    /**
+     * Whether it is the final answer of its request. Otherwise nothing has changed, and the request may be sent again.
+     */
     public boolean isFinal() {
         return code != ErrorCode.NOT_RESPONSIBLE && code != ErrorCode.LOCKED && code.family() != ErrorFamily.OVERLOADED;
     }

@@ -4,18 +4,23 @@ import io.ringkv.common.Feature;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bounds the stored values that the apply thread reads for one entry. A key of a few bytes in a request can name a value of 1 MiB.
+ * Bounds the stored values that the apply thread reads for one entry. A key of a few bytes in a request can name a
+ * value of 1 MiB.
  *
  * <p>The limit decides the result of a log, so a change needs a new feature level. ApplyLimitsTest pins it.
  */
 public final class ReadBudget {
     /**
-     * Twice what the largest batch reads, so that a transaction can check and replace about as much. A transaction above it is
-     * refused. In an entry above it, the later writes are sent again, which gives the shard's other clients their turns.
+     * Twice what the largest batch reads, so that a transaction can check and replace about as much. A transaction
+     * above it is refused. In an entry above it, the later writes are sent again, which gives the shard's other clients
+     * their turns.
      */
     private static final long BYTES_MAX = 256L << 20;
 
-    /** Opening a cursor and moving it take time whatever they find. These allow an entry 4096 scans, or about 250 000 steps. */
+    /**
+     * Opening a cursor and moving it take time whatever they find. These allow an entry 4096 scans, or about 250 000
+     * steps.
+     */
     private static final int BYTES_PER_SCAN = 64 << 10;
 
     private static final int BYTES_PER_STEP = 1 << 10;
@@ -36,7 +41,9 @@ public final class ReadBudget {
         transactionLimit = entryBytes + BYTES_MAX;
     }
 
-    /** Lowers the limit for the writes of a transaction that has scanned, whose sender may not know how much it deletes. */
+    /**
+     * Lowers the limit for the writes of a transaction that has scanned, whose sender may not know how much it deletes.
+     */
     public void beginRangeWrites() {
         transactionLimit = Math.min(transactionLimit, entryBytes + RANGE_WRITE_BYTES_MAX);
     }

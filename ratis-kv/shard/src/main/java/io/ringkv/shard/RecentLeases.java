@@ -8,8 +8,9 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest leases that have ended on a replica, or have had a key attached. Leaders follow these lists instead of reading all
- * leases again and again. They are not part of the replicated state, and start empty when the replica opens. Thread-safe.
+ * The latest leases that have ended on a replica, or have had a key attached. Leaders follow these lists instead of
+ * reading all leases again and again. They are not part of the replicated state, and start empty when the replica
+ * opens. Thread-safe.
  */
 public final class RecentLeases {
     /** A reader that falls further behind has to read all leases. */

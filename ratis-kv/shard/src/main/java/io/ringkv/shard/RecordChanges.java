@@ -11,8 +11,9 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records and the revision while an entry is applied. Every change of a record passes through it. The indexes and the history write
- * here directly; operations use {@code EntryChanges}, which keeps those in step with the users' keys. Not thread-safe.
+ * The records and the revision while an entry is applied. Every change of a record passes through it. The indexes and
+ * the history write here directly; operations use {@code EntryChanges}, which keeps those in step with the users' keys.
+ * Not thread-safe.
  */
 public class RecordChanges {
     private final ShardState state;
@@ -101,8 +102,8 @@ public class RecordChanges {
     }
 
     /**
-     * Whether the shard may apply an operation that is routed by the last of these tokens. The refusal is final only if the shard has
-     * that token, because otherwise the child of a split may apply a retry.
+     * Whether the shard may apply an operation that is routed by the last of these tokens. The refusal is final only if
+     * the shard has that token, because otherwise the child of a split may apply a retry.
      */
     public ErrorCode checkOwner(TokenRange tokens, ErrorCode ifPartly) {
         TokenRange own = meta().range();

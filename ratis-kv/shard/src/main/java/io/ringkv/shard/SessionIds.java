@@ -24,7 +24,9 @@ public final class SessionIds {
         return id >= CLIENT_BOUND;
     }
 
-    /** The id of the session that a client opens at this revision. The rule is specified in docs/internals/formats.md. */
+    /**
+     * The id of the session that a client opens at this revision. The rule is specified in docs/internals/formats.md.
+     */
     public static long next(SessionTable sessions, int level, ClientId client, long revision) {
         if (!Feature.CLIENT_BOUND_SESSIONS.isActive(level)) {
             return revision;

@@ -32,7 +32,9 @@ public final class SessionTable {
     /** Bytes charged per result. */
     public static final int RESULT_BYTES = 64;
 
-    /** Idle time of a session that asks for none: above the longest deadline of a request, so that no copy survives it. */
+    /**
+     * Idle time of a session that asks for none: above the longest deadline of a request, so that no copy survives it.
+     */
     public static final long DEFAULT_IDLE_MILLIS = 10 * 60_000L;
 
     /** Longest idle time that is granted. */
@@ -151,8 +153,8 @@ public final class SessionTable {
     }
 
     /**
-     * Forgets a user's sessions in which nothing was ever written, and returns their number. The others must expire: the
-     * user may be added again, and a retry of a first write would then open a new session and be applied twice.
+     * Forgets a user's sessions in which nothing was ever written, and returns their number. The others must expire:
+     * the user may be added again, and a retry of a first write would then open a new session and be applied twice.
      */
     public int removeUnused(int user) {
         List<ClientSession> unused = byId.values().stream()

@@ -74,7 +74,10 @@ public final class ShardState {
         return endedLeases;
     }
 
-    /** The records of the keyspaces, including deleted ones and those that a split has handed over. Later changes do not show in it. */
+    /**
+     * The records of the keyspaces, including deleted ones and those that a split has handed over. Later changes do not
+     * show in it.
+     */
     public Map<Token, KeyspaceRecord> keyspaces() {
         return keyspaces;
     }
@@ -190,7 +193,10 @@ public final class ShardState {
         }
     }
 
-    /** Follows the records that are also kept on the heap: those of the kinds from INTENT to META, and KEYSPACE. Counts leases. */
+    /**
+     * Follows the records that are also kept on the heap: those of the kinds from INTENT to META, and KEYSPACE. Counts
+     * leases.
+     */
     public void cache(byte[] key, byte[] record, boolean added) {
         if (key[0] == InternalKey.META) {
             control = added ? Protobuf.stored(ControlRecord.parser(), record) : ControlRecord.getDefaultInstance();

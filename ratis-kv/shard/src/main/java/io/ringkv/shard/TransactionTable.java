@@ -26,13 +26,13 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard's prepared parts with their locks, and the commit records of the transactions whose home it is. It is an index
- * of those records in the store, and so is rebuilt from them.
+ * A shard's prepared parts with their locks, and the commit records of the transactions whose home it is. It is an
+ * index of those records in the store, and so is rebuilt from them.
  *
  * <p>One thread applies entries. Any thread may read it.
  *
- * <p>Invariant: readers see an exclusive lock before the entry that takes it is visible, and until the
- * entry that releases it is visible.
+ * <p>Invariant: readers see an exclusive lock before the entry that takes it is visible, and until the entry that
+ * releases it is visible.
  */
 public final class TransactionTable {
     /** The heap that a lock takes beside its key, about. */
@@ -65,7 +65,10 @@ public final class TransactionTable {
     private volatile SpanUnion scanned = new SpanUnion(List.of());
     private long bytes;
 
-    /** The internal key of a transaction's part ({@link InternalKey#INTENT}) or commit record ({@link InternalKey#COMMIT}). */
+    /**
+     * The internal key of a transaction's part ({@link InternalKey#INTENT}) or commit record
+     * ({@link InternalKey#COMMIT}).
+     */
     public static byte[] keyOf(byte kind, TxnId id) {
         return InternalKey.of(
                 kind,

@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Many limits of the state machine look like tuning, but replicas with different values would compute different states
- * from one log. A golden log cannot reach them all, so this test pins every number that the state machine declares or imports.
+ * from one log. A golden log cannot reach them all, so this test pins every number that the state machine declares or
+ * imports.
  */
 class ApplyLimitsTest {
     private static final String PINNED = "ratis-kv/shard/src/test/resources/apply-limits.properties";

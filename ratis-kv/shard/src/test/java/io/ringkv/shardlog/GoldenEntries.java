@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Entries as earlier builds wrote them, with what apply made of them. The file is only ever appended to: a changed line
  * would mean that a replica of this release differs from one of another.
  *
- * <p>Form: {@code # comment}; {@code history NAME} starts again from an empty shard; {@code entry NAME HEX}, followed by one
- * {@code outcome ...} per operation and optionally by the {@code digest} of the state.
+ * <p>Form: {@code # comment}; {@code history NAME} starts again from an empty shard; {@code entry NAME HEX}, followed
+ * by one {@code outcome ...} per operation and optionally by the {@code digest} of the state.
  */
 public final class GoldenEntries {
 

@@ -21,7 +21,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** Applies random operations of every workload to a shard, as clients would that read it first, and keeps the entries. */
+/**
+ * Applies random operations of every workload to a shard, as clients would that read it first, and keeps the entries.
+ */
 final class AllWorkloads {
     static final List<String> KEYSPACES = List.of("default", "b");
     private static final int KEYS = 150;

@@ -45,8 +45,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Invariants: a step has exactly the keys that its deletion has deleted, and outlasts their values. An undo applies only while the deletion
- * is the last thing that any request did to the key. History stays within the room that the leader has logged.
+ * Invariants: a step has exactly the keys that its deletion has deleted, and outlasts their values. An undo applies
+ * only while the deletion is the last thing that any request did to the key. History stays within the room that the
+ * leader has logged.
  */
 class DeletionLogTest {
     private static final long MINUTE = 60_000;

@@ -54,8 +54,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Invariant: a replica's feed gives exactly the changes that its history has, or nothing. It has all those after the oldest pin, unless
- * its files were damaged, exceeded their room, or lie before a snapshot that it has received.
+ * Invariant: a replica's feed gives exactly the changes that its history has, or nothing. It has all those after the
+ * oldest pin, unless its files were damaged, exceeded their room, or lie before a snapshot that it has received.
  */
 class FeedTest {
     private static final TokenRange RING = TokenRange.fullCircle();

@@ -40,8 +40,8 @@ import java.util.stream.IntStream;
  * script FILE =&gt; HASH                  the same for another file
  * </pre>
  *
- * A body has protobuf's text format, in which {@code <<N TEXT>>} repeats a text with {@code #} as the counter. Recording
- * replaces the body {@code due} of EXPIRE_KEYS by the keys that a leader would propose.
+ * A body has protobuf's text format, in which {@code <<N TEXT>>} repeats a text with {@code #} as the counter.
+ * Recording replaces the body {@code due} of EXPIRE_KEYS by the keys that a leader would propose.
  */
 public final class GoldenScript {
     private static final Pattern ENTRY = Pattern.compile("(\\d+)(?:/(\\d+))? ([A-Z_]+) ?(.*)");

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Invariants: for 10 minutes after a bulk deletion, a shard has every deletion since then with its value. And no other reader is ever served
- * from a history that lacks a put.
+ * Invariants: for 10 minutes after a bulk deletion, a shard has every deletion since then with its value. And no other
+ * reader is ever served from a history that lacks a put.
  */
 class KeptDeletionsTest {
     private static final long MINUTE = 60_000;

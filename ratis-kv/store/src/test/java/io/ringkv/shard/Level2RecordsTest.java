@@ -18,7 +18,10 @@ import io.ringkv.shardlog.proto.SplitBeginOp;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Pins the bytes of the records of level 2. Replicas of different releases must compute the same digests: never change them. */
+/**
+ * Pins the bytes of the records of level 2. Replicas of different releases must compute the same digests: never change
+ * them.
+ */
 class Level2RecordsTest {
     private final Level2Shard shard = new Level2Shard().at(1_000);
 

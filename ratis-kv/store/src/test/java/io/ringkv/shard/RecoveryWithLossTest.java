@@ -50,7 +50,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Invariant: after a hole in any kind of record, every key that the report does not name is right, and the shard runs every workload. */
+/**
+ * Invariant: after a hole in any kind of record, every key that the report does not name is right, and the shard runs
+ * every workload.
+ */
 class RecoveryWithLossTest {
     private static final long SEED = Long.getLong("ringkv.seed", 1);
     private static final StoreProvider STORES = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));

@@ -233,7 +233,10 @@ class SplitOperationsTest {
                 .containsExactly(true, 0L);
     }
 
-    /** Replicas copy the child at different times, so no later record of the parent may have a key that the child inherits. */
+    /**
+     * Replicas copy the child at different times, so no later record of the parent may have a key that the child
+     * inherits.
+     */
     @Test
     void theChildDoesNotDependOnWhenTheParentEndsAGapInItsHistory() {
         parent.send(Opcode.SET_LEVEL, ShardFixture.level(Feature.RANGES.level()));

@@ -16,8 +16,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Keeps calling the nodes whose settings let them form a cluster. One that has lost its data thereby learns of this cluster,
- * even if it has no peers, or all of them are empty too. Thread-safe.
+ * Keeps calling the nodes whose settings let them form a cluster. One that has lost its data thereby learns of this
+ * cluster, even if it has no peers, or all of them are empty too. Thread-safe.
  */
 public final class ClusterBeacon {
 

@@ -36,8 +36,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets a node its first shard map: from a cluster that calls it, or by carrying out {@link FormationRule}. Meanwhile the
- * node's server asks the configured addresses for a map. Thread-safe; its rounds block, and run in a lane of their own.
+ * Gets a node its first shard map: from a cluster that calls it, or by carrying out {@link FormationRule}. Meanwhile
+ * the node's server asks the configured addresses for a map. Thread-safe; its rounds block, and run in a lane of their
+ * own.
  */
 public final class Formation implements AutoCloseable {
 
@@ -47,8 +48,8 @@ public final class Formation implements AutoCloseable {
     private static final int CAUSES_MAX = 3;
 
     /**
-     * The rounds to wait before a formation is abandoned, so that a group that has already logged the creation of the cluster can
-     * elect a leader and apply it.
+     * The rounds to wait before a formation is abandoned, so that a group that has already logged the creation of the
+     * cluster can elect a leader and apply it.
      */
     private static final int ROUNDS_BEFORE_ABANDONING = 50;
 
@@ -158,7 +159,10 @@ public final class Formation implements AutoCloseable {
         rounds.within(delayMillis);
     }
 
-    /** Joins the caller's cluster if its shard map lists this node. It is not enough that the caller has this address in its settings. */
+    /**
+     * Joins the caller's cluster if its shard map lists this node. It is not enough that the caller has this address in
+     * its settings.
+     */
     private void joinIfListed(String caller) {
         var unused = peers.shardMap(HostPort.parse(caller))
                 .thenAcceptAsync(

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param waitMillis how long an empty node listens for an existing cluster first
  * @param shards 0 for the default
  * @param replicationFactor 0 for the default, with which a cluster of fewer than three nodes grows
- * @param ownName the entry of the peers that this host resolves to a loopback address, on which the node may not listen; empty if there is none
+ * @param ownName the entry of the peers that this host resolves to a loopback address, on which the node may not
+ *     listen; empty if there is none
  * @param restore null unless the node was started with a backup
  */
 public record FormationSettings(

@@ -35,8 +35,8 @@ public final class ProposalOutcome {
     /**
      * The outcome of a change that an operator asked for.
      *
-     * @throws RingKvException OUTCOME_UNKNOWN if it may still take effect; else as {@link #require}, but a refusal because
-     *     another manager leads by now says just that
+     * @throws RingKvException OUTCOME_UNKNOWN if it may still take effect; else as {@link #require}, but a refusal
+     *     because another manager leads by now says just that
      */
     public static Applied requireChange(@Nullable Applied applied, @Nullable Throwable failure) {
         boolean isOvertaken = applied != null

@@ -24,7 +24,9 @@ public final class AdvertisedAddresses {
 
     private AdvertisedAddresses() {}
 
-    /** The addresses last accepted for this manager; those of its record if the file is missing, damaged or another's. */
+    /**
+     * The addresses last accepted for this manager; those of its record if the file is missing, damaged or another's.
+     */
     public static ProcessAddresses read(Path directory, ManagerRecord record) {
         Path file = directory.resolve(FILE);
         try {

@@ -32,7 +32,8 @@ public final class RunMarker {
     /**
      * Looks how the last run ended.
      *
-     * @param bootId the same as long as the host's operating system runs, and never again; empty when it cannot be known
+     * @param bootId the same as long as the host's operating system runs, and never again; empty when it cannot be
+     *     known
      */
     public static RunMarker read(Path directory, String bootId) {
         Path file = directory.resolve(FILE);

@@ -8,7 +8,8 @@ package io.ringkv.manager.liveness;
  *     collector shows, too large and operators learn late
  * @param downMillis silence after which a server is declared DOWN and its replicas are replaced: too small and a
  *     restart costs a copy of all its data, too large and a crash leaves shards with a replica less for long
- * @param restartMillis silence for which a server that has announced its shutdown keeps its replicas, even if it is DOWN
+ * @param restartMillis silence for which a server that has announced its shutdown keeps its replicas, even if it is
+ *     DOWN
  */
 public record LivenessLimits(long tickMillis, long suspectMillis, long downMillis, long restartMillis) {
 

@@ -110,8 +110,8 @@ public final class SnapshotCodec {
     }
 
     /**
-     * Leaves out the settings that only guide the initial placement. They are logged at level 1, so a manager that ran the
-     * first release has dropped them from its snapshots.
+     * Leaves out the settings that only guide the initial placement. They are logged at level 1, so a manager that ran
+     * the first release has dropped them from its snapshots.
      */
     private static ManagerSnapshot comparable(ManagerSnapshot snapshot) {
         ManagerSnapshot.Builder message = snapshot.toBuilder();

@@ -64,8 +64,8 @@ public record ManagerConfig(
     /**
      * Checks what single settings cannot.
      *
-     * @throws io.ringkv.common.error.RingKvException {@code INVALID_ARGUMENT} for a malformed label, {@code
-     *     INVALID_CONFIG_VALUE} for a host that is none
+     * @throws io.ringkv.common.error.RingKvException {@code INVALID_ARGUMENT} for a malformed label,
+     *     {@code INVALID_CONFIG_VALUE} for a host that is none
      */
     public ManagerConfig {
         Objects.requireNonNull(dataDirectory, "dataDirectory");

@@ -269,8 +269,8 @@ public final class ManagerProcess implements AutoCloseable {
     }
 
     /**
-     * Fails if the data directory is lost. A member whose leader lacks committed entries leaves like a replaced one: its
-     * log is quarantined, and it returns as a standby.
+     * Fails if the data directory is lost. A member whose leader lacks committed entries leaves like a replaced one:
+     * its log is quarantined, and it returns as a standby.
      */
     private void watchForRestores(Membership membership) throws IOException {
         diskWork.repeat(access()::store, STORE_RULES_MILLIS);
@@ -460,7 +460,9 @@ public final class ManagerProcess implements AutoCloseable {
                 self().id().toString(), () -> self().label(), ProcessAddresses.of(self()), neighbours, opened -> {});
     }
 
-    /** This manager as others reach it; its label is a placeholder until the cluster exists, unless one is configured. */
+    /**
+     * This manager as others reach it; its label is a placeholder until the cluster exists, unless one is configured.
+     */
     public ManagerRecord self() {
         ManagerRecord known = directory.identity().record();
         ManagerRecord own = address;

@@ -95,7 +95,10 @@ final class ManagerSelfDescription {
         return record.build();
     }
 
-    /** The same in a node, where a manager without a label takes that of its server; empty until the map lists the server. */
+    /**
+     * The same in a node, where a manager without a label takes that of its server; empty until the map lists the
+     * server.
+     */
     Optional<io.ringkv.rpc.ManagerRecord> recordInNode(Optional<ShardMap> map) {
         io.ringkv.rpc.ManagerRecord own = record();
         if (!own.getLabel().isEmpty()) {

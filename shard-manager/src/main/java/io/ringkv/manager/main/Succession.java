@@ -3,7 +3,10 @@ package io.ringkv.manager.main;
 import io.ringkv.common.shardmap.ManagerRecord;
 import java.util.List;
 
-/** Keeps a separate manager that has returned empty from being ready until the group has as many members as before. Thread-safe. */
+/**
+ * Keeps a separate manager that has returned empty from being ready until the group has as many members as before.
+ * Thread-safe.
+ */
 final class Succession {
     private int membersBefore;
 

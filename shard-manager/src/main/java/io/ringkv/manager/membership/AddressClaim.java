@@ -11,7 +11,9 @@ import io.ringkv.process.address.ManagerDiscovery.Answer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decides from the answers of one discovery round whether a manager may keep its addresses and its membership. Pure. */
+/**
+ * Decides from the answers of one discovery round whether a manager may keep its addresses and its membership. Pure.
+ */
 final class AddressClaim {
     private AddressClaim() {}
 

@@ -39,12 +39,12 @@ import org.slf4j.LoggerFactory;
  * Keeps a manager connected when it, or another manager, has new addresses.
  *
  * <ul>
- *   <li>A manager that has moved sends no Raft request until another one has confirmed its addresses, because it may be a
- *       copy of a running manager.
+ *   <li>A manager that has moved sends no Raft request until another one has confirmed its addresses, because it may be
+ *       a copy of a running manager.
  *   <li>A member without a leader looks for the others.
  *   <li>The leader logs new addresses, and makes itself known to the servers that do not follow it.
- *   <li>A member that finds a shard map of a later {@linkplain Generations generation} gives up its membership, so a group
- *       that a recovery has replaced dissolves when it returns.
+ *   <li>A member that finds a shard map of a later {@linkplain Generations generation} gives up its membership, so a
+ *       group that a recovery has replaced dissolves when it returns.
  * </ul>
  *
  * <p>Confined to the control thread, except for {@link #cluster}, {@link #manager} and {@link #ringEpoch}.

@@ -40,7 +40,10 @@ public final class NodePolicy {
         return isDue ? new SetReplicationFactor(wanted) : null;
     }
 
-    /** Returns the server that had the address of a registering node before the node lost its data, or null if there is none. */
+    /**
+     * Returns the server that had the address of a registering node before the node lost its data, or null if there is
+     * none.
+     */
     public static @Nullable ServerRecord predecessor(ClusterState state, RegisterServer node) {
         if (state.servers().containsKey(node.server())) {
             return null;
@@ -71,8 +74,8 @@ public final class NodePolicy {
     }
 
     /**
-     * Gives a new node without a label its name. That is the name of its manager, which is there first if the node has formed the
-     * cluster or has lost its data, and otherwise the name of its host.
+     * Gives a new node without a label its name. That is the name of its manager, which is there first if the node has
+     * formed the cluster or has lost its data, and otherwise the name of its host.
      */
     public static RegisterServer named(ClusterState state, RegisterServer node, String hostName) {
         if (hostName.isEmpty()
@@ -114,8 +117,8 @@ public final class NodePolicy {
     }
 
     /**
-     * The name under which a manager is shown. The manager of an emptied node is logged with a number, because its predecessor
-     * still has the name then. It goes by the node's name once that is free.
+     * The name under which a manager is shown. The manager of an emptied node is logged with a number, because its
+     * predecessor still has the name then. It goes by the node's name once that is free.
      */
     public static String nameOf(ClusterState state, ManagerRecord manager) {
         return serverOf(state, manager)
@@ -129,7 +132,9 @@ public final class NodePolicy {
         return label.matches(Pattern.quote(name) + "(-[0-9]+)+");
     }
 
-    /** The server of a manager's node; empty for a separate manager. Of two at its address, the one that is not DOWN. */
+    /**
+     * The server of a manager's node; empty for a separate manager. Of two at its address, the one that is not DOWN.
+     */
     public static Optional<RegisteredServer> serverOf(ClusterState state, ManagerRecord manager) {
         return serversAt(state, manager.clientAddress())
                 .filter(RegisteredServer::isPresent)

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks what a change of a server does to the manager of its node.
  *
- * <p>Invariant: the removal of a server, which ends its node, never costs the manager group a member that answers. A drain takes
- * the node out of the group first, and the removal is refused until then.
+ * <p>Invariant: the removal of a server, which ends its node, never costs the manager group a member that answers. A
+ * drain takes the node out of the group first, and the removal is refused until then.
  */
 public final class NodeRules {
     private final ClusterState state;
@@ -63,7 +63,10 @@ public final class NodeRules {
         return new Staffing(leaving, Math.min(roster.wanted(), Math.max(staying.size(), odd)));
     }
 
-    /** A manager that answers at the address of a removed server belongs to the node that is about to replace that server. */
+    /**
+     * A manager that answers at the address of a removed server belongs to the node that is about to replace that
+     * server.
+     */
     private boolean isLeaving(ManagerRecord manager) {
         return NodePolicy.serverOf(state, manager)
                 .map(RegisteredServer::draining)

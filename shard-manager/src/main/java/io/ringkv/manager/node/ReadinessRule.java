@@ -19,10 +19,11 @@ import java.util.function.Predicate;
 /**
  * Decides whether a server that has started is ready, which tells an orchestrator that it may stop the next one.
  *
- * <p>Invariant: if all servers are ready, {@code node maintenance} would let any one of them stop, and so would the manager group.
+ * <p>Invariant: if all servers are ready, {@code node maintenance} would let any one of them stop, and so would the
+ * manager group.
  *
- * <p>A server with replicas does not wait for another that is merely away, because that one is not ready itself. If it did, one failure could make all
- * servers unready.
+ * <p>A server with replicas does not wait for another that is merely away, because that one is not ready itself. If it
+ * did, one failure could make all servers unready.
  */
 public final class ReadinessRule {
     private final ClusterState state;
@@ -86,7 +87,10 @@ public final class ReadinessRule {
                 shard, voter -> !shard.record().voters().contains(voter) || isHealthy.test(voter, shard));
     }
 
-    /** The survivors of a lost replica do not wait for rebuilds. Otherwise a restart of all servers would leave none ready. */
+    /**
+     * The survivors of a lost replica do not wait for rebuilds. Otherwise a restart of all servers would leave none
+     * ready.
+     */
     private List<ManagedShard> rebuildsToAwait(List<ManagedShard> own) {
         boolean isSurvivor = own.stream().anyMatch(shard -> lacksVoters(shard) && needsEveryVoter(shard, this::isKept));
         return isSurvivor
@@ -96,7 +100,9 @@ public final class ReadinessRule {
                                 && needsEveryVoter(shard, this::isKept));
     }
 
-    /** Whether the voters that count have no majority if one of them stops. Below three replicas that cannot be avoided. */
+    /**
+     * Whether the voters that count have no majority if one of them stops. Below three replicas that cannot be avoided.
+     */
     private boolean needsEveryVoter(ManagedShard shard, Predicate<ServerId> counts) {
         return state.replicationFactor() >= ClusterSettings.USUAL_REPLICATION_FACTOR
                 && shard.record().voters().stream().anyMatch(next -> !state.keepsMajority(shard, next, counts));

@@ -7,12 +7,17 @@ import java.util.Set;
  * together.
  */
 public enum LeaderHandicap {
-    /** See {@link io.ringkv.jvm.Warmth}. Such a voter gets no leadership, but keeps one that it has: leading warms it up. */
+    /**
+     * See {@link io.ringkv.jvm.Warmth}. Such a voter gets no leadership, but keeps one that it has: leading warms it
+     * up.
+     */
     COLD(1, "still warming up"),
     OTHER_ZONE(2, "outside the preferred zones"),
     /** One of the following has ended recently and may return. */
     RECOVERING(4, "recovering from a slow disk or a bad link"),
-    /** Every write and every linearizable read waits for a round trip to a majority. Never found in a preferred zone. */
+    /**
+     * Every write and every linearizable read waits for a round trip to a majority. Never found in a preferred zone.
+     */
     FAR(8, "far from the other voters"),
     /** The voter at the other end gets no entries, so the shard tolerates one failure less. */
     BROKEN_LINK(16, "cut off from another voter"),

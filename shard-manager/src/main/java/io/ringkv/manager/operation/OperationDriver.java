@@ -221,8 +221,8 @@ public final class OperationDriver {
     }
 
     /**
-     * Whether a move has a slow leader and a voter that could lead better. The planner cannot help then, because a shard
-     * has one operation at a time, and the copy of a large shard takes minutes.
+     * Whether a move has a slow leader and a voter that could lead better. The planner cannot help then, because a
+     * shard has one operation at a time, and the copy of a large shard takes minutes.
      */
     private boolean hasFasterSuccessor(LeaderObservation leader) {
         return operation.order().kind() == OperationKind.MOVE_REPLICA

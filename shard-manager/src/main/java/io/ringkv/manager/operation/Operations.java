@@ -84,7 +84,9 @@ public record Operations(
         return found;
     }
 
-    /** The pending deletions of one shard. After the loss of a zone most shards have one, so this is a binary search. */
+    /**
+     * The pending deletions of one shard. After the loss of a zone most shards have one, so this is a binary search.
+     */
     public List<PendingDeletion> deletionsOf(ShardId shard) {
         return deletions.subList(
                 countDeletions(other -> other.compareTo(shard) < 0),

@@ -13,7 +13,8 @@ import java.util.Objects;
  * @param copiedEpoch the epoch of the last split that need not wait for its copy
  * @param copyFailure why that copy could not be written; empty if it could
  * @param isOpen its division is starting or running
- * @param isFitToLead it has applied what is committed, since its server last started, and that server is neither starting nor stopping
+ * @param isFitToLead it has applied what is committed, since its server last started, and that server is neither
+ *     starting nor stopping
  * @param failure why the replica does not serve; empty if it does
  */
 public record ReplicaObservation(

@@ -53,8 +53,8 @@ public record Split(Token token, ShardId child, GroupId group) {
     }
 
     /**
-     * Whether one shard was split off the other, and neither has been split since. A child is numbered above all shards that
-     * exist, so only a shard's own child can precede it on the ring with a higher number and the same range epoch.
+     * Whether one shard was split off the other, and neither has been split since. A child is numbered above all shards
+     * that exist, so only a shard's own child can precede it on the ring with a higher number and the same range epoch.
      */
     public static boolean isChild(ShardRecord child, ShardRecord parent) {
         return parent.rangeEpoch() > 1

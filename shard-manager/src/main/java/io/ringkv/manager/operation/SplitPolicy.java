@@ -80,8 +80,8 @@ public record SplitPolicy(boolean isOn, long bytes, boolean grows) {
     }
 
     /**
-     * Whether an automatic split of such a shard is given up if the early copy cannot follow the writes. An operator who
-     * sets a large size, or forces a split, has accepted the pause instead.
+     * Whether an automatic split of such a shard is given up if the early copy cannot follow the writes. An operator
+     * who sets a large size, or forces a split, has accepted the pause instead.
      */
     public boolean needsEarlyCopy(long shardBytes) {
         return grows && shardBytes > QUICK_BYTES_MAX;

@@ -67,7 +67,10 @@ public final class StepTransitions {
         };
     }
 
-    /** A split whose halves are published. It goes on even if it was being undone, because the shard had applied it first. */
+    /**
+     * A split whose halves are published. It goes on even if it was being undone, because the shard had applied it
+     * first.
+     */
     public static Operation splitPublished(Operation of) {
         return copy(
                 of, OperationStatus.RUNNING, OperationStep.CREATE_CHILD, of.epoch(), of.attempt(), null, of.cause());

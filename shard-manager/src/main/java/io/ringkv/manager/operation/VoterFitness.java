@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A voter is dead if its server is DOWN or was removed, or has lost the files of the replica: it cannot answer until
  * it has left, so waiting for it would never end. A voter whose replica has failed, or that has not answered its leader
- * for ten minutes, is ignored too. A voter that is unresponsive for less time is waited for: it may be about to return, and
- * nothing is lost by that.
+ * for ten minutes, is ignored too. A voter that is unresponsive for less time is waited for: it may be about to return,
+ * and nothing is lost by that.
  *
  * <p>Example, five voters of which two are dead: one of the dead may be removed, as the three that answer are a
  * majority of four; then a new one added, as three are a majority of five; then the other one replaced alike. Three
@@ -181,7 +181,10 @@ final class VoterFitness {
                 : null;
     }
 
-    /** What a split waits for; null if it may begin. It needs all voters, because each creates a replica of the new shard. */
+    /**
+     * What a split waits for; null if it may begin. It needs all voters, because each creates a replica of the new
+     * shard.
+     */
     @Nullable
     String flawOfSplit(LeaderObservation leader) {
         return committed.voters().stream()

@@ -123,8 +123,8 @@ public final class ChainSearch {
     }
 
     /**
-     * Takes the targets of one server apart: of those that have few enough, the one with the fewest; and those that have
-     * more, through which a chain can go on.
+     * Takes the targets of one server apart: of those that have few enough, the one with the fewest; and those that
+     * have more, through which a chain can go on.
      */
     private final class Nearest implements IntConsumer {
 

@@ -19,8 +19,8 @@ public final class Constraints {
     private static final int PERCENT = 100;
 
     /**
-     * What a replica takes of a disk: its tables with their garbage. Its snapshot links them if there is no room for a copy. With a
-     * higher factor, a node that has lost its data could be refused the large shard that it held before.
+     * What a replica takes of a disk: its tables with their garbage. Its snapshot links them if there is no room for a
+     * copy. With a higher factor, a node that has lost its data could be refused the large shard that it held before.
      */
     private static final int TIMES_DATA = 2;
 
@@ -38,7 +38,10 @@ public final class Constraints {
         this.heedsFailures = heedsFailures;
     }
 
-    /** The same for a replica that is missing, where no zone that lacks one can take it: two in a zone are better than none. */
+    /**
+     * The same for a replica that is missing, where no zone that lacks one can take it: two in a zone are better than
+     * none.
+     */
     public Constraints withoutZones() {
         return new Constraints(layout, false, heedsFailures);
     }
@@ -97,8 +100,8 @@ public final class Constraints {
     }
 
     /**
-     * Whether the server's memory budget allows another replica once the running operations have finished. Until replicas
-     * that are leaving it are deleted, the server may still refuse; the instruction is then repeated.
+     * Whether the server's memory budget allows another replica once the running operations have finished. Until
+     * replicas that are leaving it are deleted, the server may still refuse; the instruction is then repeated.
      */
     public boolean hasFreeMemory(int target) {
         return layout.replicas(target) < layout.server(target).replicasMax();
@@ -120,8 +123,8 @@ public final class Constraints {
     }
 
     /**
-     * Why no server can be given a replica of the shard: how many servers have which obstacle. Servers that are gone are
-     * not spoken of.
+     * Why no server can be given a replica of the shard: how many servers have which obstacle. Servers that are gone
+     * are not spoken of.
      */
     public String whyNoTarget(int shard, int source) {
         Map<Obstacle, Integer> counts = new EnumMap<>(Obstacle.class);

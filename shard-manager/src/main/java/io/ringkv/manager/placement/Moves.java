@@ -10,8 +10,8 @@ public final class Moves {
     private Moves() {}
 
     /**
-     * Shows the operation as if it had succeeded. A leader that loses its replica is followed by the voter that leads the
-     * fewest shards.
+     * Shows the operation as if it had succeeded. A leader that loses its replica is followed by the voter that leads
+     * the fewest shards.
      */
     public static void play(Layout layout, int shard, ShardOperation operation) {
         int source = number(layout, operation.source());

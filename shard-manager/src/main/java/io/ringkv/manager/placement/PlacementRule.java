@@ -8,7 +8,9 @@ public enum PlacementRule {
     REPLACE_DEAD("replace-dead"),
     /** A shard with too few voters gets one more. */
     ADD_MISSING("add-missing"),
-    /** Leaders leave a server that is being drained, in maintenance or read-only, or that has a {@link LeaderHandicap}. */
+    /**
+     * Leaders leave a server that is being drained, in maintenance or read-only, or that has a {@link LeaderHandicap}.
+     */
     LEAD_ELSEWHERE("lead-elsewhere"),
     /** Replicas leave a server that is being drained. */
     EMPTY_SERVER("empty-server"),

@@ -25,8 +25,8 @@ public record PlacementView(
     /**
      * Sorts servers and shards, so that the order given does not matter.
      *
-     * @throws IllegalArgumentException if a server or shard is given twice, a shard or its operation names an unknown server,
-     *     or the replication factor is out of bounds
+     * @throws IllegalArgumentException if a server or shard is given twice, a shard or its operation names an unknown
+     *     server, or the replication factor is out of bounds
      */
     public PlacementView {
         if (replicationFactor < 1 || replicationFactor > Limits.MAX_REPLICATION_FACTOR) {

@@ -19,7 +19,10 @@ public record ShardOperation(
         @Nullable ServerId source,
         @Nullable ServerId target) {
 
-    /** @throws IllegalArgumentException if source or target are there without being part of the kind, or missing, or the same */
+    /**
+     * @throws IllegalArgumentException if source or target are there without being part of the kind, or missing, or the
+     *     same
+     */
     public ShardOperation {
         Objects.requireNonNull(kind, "kind");
         if ((source != null) != kind.hasSource()

@@ -7,7 +7,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.ToIntFunction;
 
-/** Chooses a shard's next leader: of the eligible voters with the least handicap, the one that leads the fewest shards. */
+/**
+ * Chooses a shard's next leader: of the eligible voters with the least handicap, the one that leads the fewest shards.
+ */
 public final class Successors {
 
     private Successors() {}
@@ -51,7 +53,10 @@ public final class Successors {
         return isEligible(layout, shard, server) && !hasLower(layout, shard, server, LeaderHandicap::rank);
     }
 
-    /** Whether a leader should give way to another voter with less of a handicap. A handicap that all voters share moves no leader. */
+    /**
+     * Whether a leader should give way to another voter with less of a handicap. A handicap that all voters share moves
+     * no leader.
+     */
     public static boolean hasBetter(Layout layout, int shard, int server) {
         return hasLower(layout, shard, server, LeaderHandicap::rankForMoving);
     }

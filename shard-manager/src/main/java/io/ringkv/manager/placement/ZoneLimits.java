@@ -11,8 +11,8 @@ public final class ZoneLimits {
     private ZoneLimits() {}
 
     /**
-     * The smallest limit, the same for all zones, under which all replicas of a shard find room; a zone with fewer servers
-     * than that is limited by their number.
+     * The smallest limit, the same for all zones, under which all replicas of a shard find room; a zone with fewer
+     * servers than that is limited by their number.
      */
     public static int[] perShard(Zones zones, int replicationFactor) {
         for (int limit = 1; limit <= zones.largestZone(); limit++) {

@@ -195,10 +195,12 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     }
 
     /**
-     * Makes the log of a manager that is to join a group, durably: without voters, so that it takes no part before a leader
-     * makes it a voter, and with a term below which it obeys no leader. What was there was never opened, and is thrown away.
+     * Makes the log of a manager that is to join a group, durably: without voters, so that it takes no part before a
+     * leader makes it a voter, and with a term below which it obeys no leader. What was there was never opened, and is
+     * thrown away.
      *
-     * @param termFloor at most the term of the group's present leader: above it that leader could never add this manager
+     * @param termFloor at most the term of the group's present leader: above it that leader could never add this
+     *     manager
      */
     public void makeJoiningLog(GroupId wanted, long termFloor) {
         boolean unused = disk("created", () -> {
@@ -244,7 +246,8 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     }
 
     /**
-     * Opens the group from its log on disk. After a timeout the group goes on opening, and the next call waits for that.
+     * Opens the group from its log on disk. After a timeout the group goes on opening, and the next call waits for
+     * that.
      *
      * @throws RingKvException if it does not open in time
      */
@@ -392,8 +395,8 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     }
 
     /**
-     * Looks after what happens without any entry: snapshots that are due, and whether Raft still runs; it may close itself
-     * while the process lives on. To be called every second or so.
+     * Looks after what happens without any entry: snapshots that are due, and whether Raft still runs; it may close
+     * itself while the process lives on. To be called every second or so.
      */
     public void tick() {
         RaftDivision division = division();
@@ -418,7 +421,10 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         }
     }
 
-    /** Hands leadership to another member, if this one leads; waits for it, bounded. If none takes it they elect one later. */
+    /**
+     * Hands leadership to another member, if this one leads; waits for it, bounded. If none takes it they elect one
+     * later.
+     */
     public void handLeadershipAway(long timeoutMillis) {
         transfer.drain(Stream.ofNullable(division()).toList(), timeoutMillis);
     }

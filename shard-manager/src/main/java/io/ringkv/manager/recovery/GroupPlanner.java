@@ -54,8 +54,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the state of a recovered manager group. The servers are the authority on shards and placement. A survivor may be
- * behind, or ahead with entries that were never committed, so it adds only what the servers do not store. Pure; one
+ * Builds the state of a recovered manager group. The servers are the authority on shards and placement. A survivor may
+ * be behind, or ahead with entries that were never committed, so it adds only what the servers do not store. Pure; one
  * instance makes one plan.
  */
 final class GroupPlanner {

@@ -42,9 +42,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Turns the data directory of a stopped manager, or an empty one, into the only member of a new manager group.
  *
- * <p>The steps, any of which may be the last before a crash: fence the servers; quarantine the old log and take a new id;
- * create the new log; record the membership. Until the last step the directory is not a member of the new group, and the
- * recovery can be repeated. Blocks; used by one thread, for one plan.
+ * <p>The steps, any of which may be the last before a crash: fence the servers; quarantine the old log and take a new
+ * id; create the new log; record the membership. Until the last step the directory is not a member of the new group,
+ * and the recovery can be repeated. Blocks; used by one thread, for one plan.
  */
 public final class GroupRecovery implements AutoCloseable {
     private static final String LOG_DIRECTORY = "raft";
@@ -81,7 +81,8 @@ public final class GroupRecovery implements AutoCloseable {
      * Makes a plan, shows it, and applies it if asked to and if nothing blocks it.
      *
      * @param show receives the plan before anything is changed
-     * @return the plan that was applied, which is made again after the servers were fenced; or else the one that was shown
+     * @return the plan that was applied, which is made again after the servers were fenced; or else the one that was
+     *     shown
      */
     public GroupPlan run(boolean apply, Consumer<GroupPlan> show) {
         Path data = request.config().dataDirectory();

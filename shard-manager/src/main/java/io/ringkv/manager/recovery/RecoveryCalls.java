@@ -27,7 +27,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Makes the calls of a recovery. Each has its own connection, because they are rare and go to many servers. Thread-safe. */
+/**
+ * Makes the calls of a recovery. Each has its own connection, because they are rare and go to many servers.
+ * Thread-safe.
+ */
 final class RecoveryCalls {
     private final EventLoops loops;
     private final Duration timeout;

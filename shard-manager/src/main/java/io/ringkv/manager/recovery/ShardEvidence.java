@@ -191,7 +191,9 @@ final class ShardEvidence {
                 .orElse(null);
     }
 
-    /** Whether an initial voter is proved never to have had its replica. Only then may it create one with all voters. */
+    /**
+     * Whether an initial voter is proved never to have had its replica. Only then may it create one with all voters.
+     */
     private boolean isBeingPlaced(Set<ServerId> answering) {
         return mapped != null
                 && mapped.replicaEpoch() == ManagedShard.FIRST_EPOCH
@@ -200,7 +202,10 @@ final class ShardEvidence {
                 && !current.stream().map(Entry::server).toList().containsAll(mapped.voters());
     }
 
-    /** Whether a split's child has never been fenced. It keeps its epoch, so that its other first voters can still create it. */
+    /**
+     * Whether a split's child has never been fenced. It keeps its epoch, so that its other first voters can still
+     * create it.
+     */
     private boolean isNewChild() {
         return mapped != null
                 && mapped.rangeEpoch() > ManagedShard.FIRST_EPOCH

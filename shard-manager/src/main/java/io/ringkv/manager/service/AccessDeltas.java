@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers which keyspaces the latest versions of the access rules have changed, so that members get only those. Thread-safe. */
+/**
+ * Remembers which keyspaces the latest versions of the access rules have changed, so that members get only those.
+ * Thread-safe.
+ */
 public final class AccessDeltas {
     /** A member that lags by more changes gets the whole rules. */
     private static final int CHANGES_MAX = 8_192;

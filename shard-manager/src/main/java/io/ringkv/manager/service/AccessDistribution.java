@@ -37,8 +37,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Sends the access rules to servers and standbys in the replies to their heartbeats, and tracks which version each server
- * has stored. Thread-safe.
+ * Sends the access rules to servers and standbys in the replies to their heartbeats, and tracks which version each
+ * server has stored. Thread-safe.
  */
 public final class AccessDistribution {
     /** Together below the 2 s that a caller gives one attempt. */

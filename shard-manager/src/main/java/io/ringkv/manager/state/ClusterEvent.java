@@ -56,8 +56,8 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * What an event of the cluster's history means: how it changes the state, whether clients see that, and how it is worded.
- * The event itself is a {@link ManagerEvent}, which commands create and the history stores.
+ * What an event of the cluster's history means: how it changes the state, whether clients see that, and how it is
+ * worded. The event itself is a {@link ManagerEvent}, which commands create and the history stores.
  */
 public final class ClusterEvent {
 

@@ -15,7 +15,8 @@ import io.ringkv.common.limit.Limits;
  * @param restoreRevision the revision at which the shards start, closed for that restore; 0 if there is none
  * @param autoSplit whether the cluster starts with automatic splitting
  * @param shardsIsMinimum whether the initial placement may make more shards, for the cores of the servers
- * @param grows whether the cluster is still to go to {@link #USUAL_REPLICATION_FACTOR} replicas and managers once it has that many servers
+ * @param grows whether the cluster is still to go to {@link #USUAL_REPLICATION_FACTOR} replicas and managers once it
+ *     has that many servers
  */
 public record ClusterSettings(
         int expectedServers,

@@ -95,8 +95,9 @@ public record ClusterState(
     }
 
     /**
-     * Whether a manager passes over all servers and shards only once per tick. The number of events and heartbeats grows with the cluster, so a
-     * pass for each would be quadratic. A small cluster takes that pass, because it then starts and repairs sooner.
+     * Whether a manager passes over all servers and shards only once per tick. The number of events and heartbeats
+     * grows with the cluster, so a pass for each would be quadratic. A small cluster takes that pass, because it then
+     * starts and repairs sooner.
      */
     public boolean isLarge() {
         return servers.values().stream()
@@ -221,7 +222,10 @@ public record ClusterState(
         return possibleVoters(shard, operations.of(shard.record().id()));
     }
 
-    /** Servers that may hold a replica of the shard's present incarnation: its possible voters, and those that are to delete one. */
+    /**
+     * Servers that may hold a replica of the shard's present incarnation: its possible voters, and those that are to
+     * delete one.
+     */
     public Set<ServerId> possibleHolders(ManagedShard shard) {
         Set<ServerId> all = possibleVoters(shard);
         operations.deletionsOf(shard.record().id()).stream()
@@ -279,7 +283,9 @@ public record ClusterState(
         return with(copy -> copy.shards = changed);
     }
 
-    /** A growing cluster that reaches the usual factor wants as many managers. That, or a lower factor, ends its growth. */
+    /**
+     * A growing cluster that reaches the usual factor wants as many managers. That, or a lower factor, ends its growth.
+     */
     public ClusterState withReplicationFactor(int newReplicationFactor) {
         boolean isGrown = newReplicationFactor >= ClusterSettings.USUAL_REPLICATION_FACTOR;
         return with(copy -> {
@@ -406,7 +412,8 @@ public record ClusterState(
      *
      * @param total number of events ever, which is the number of the latest
      * @param events at most {@link #KEPT}; from {@link Feature#TENANT_EVENTS}, that many beside those of tenants
-     * @param base the state before the oldest of these events, without a history of its own; null while none is forgotten
+     * @param base the state before the oldest of these events, without a history of its own; null while none is
+     *     forgotten
      */
     public record History(
             long total, List<ManagerEvent> events, @Nullable ClusterState base) {
@@ -420,7 +427,9 @@ public record ClusterState(
         /** Nothing has happened yet. */
         public static final History EMPTY = new History(0, List.of(), null);
 
-        /** @throws IllegalArgumentException if the numbers of the events do not rise, or do not end with {@code total} */
+        /**
+         * @throws IllegalArgumentException if the numbers of the events do not rise, or do not end with {@code total}
+         */
         public History {
             events = List.copyOf(events);
             long last = 0;

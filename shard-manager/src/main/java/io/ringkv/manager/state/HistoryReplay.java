@@ -61,7 +61,10 @@ public final class HistoryReplay {
         return owners.indexOf(Collections.max(counts.elementSet(), Comparator.comparingInt(counts::count)));
     }
 
-    /** The last state that had a ring epoch, without a history or access rules; null if that epoch is no longer kept or has not come yet. */
+    /**
+     * The last state that had a ring epoch, without a history or access rules; null if that epoch is no longer kept or
+     * has not come yet.
+     */
     public static @Nullable ClusterState at(History history, long ringEpoch) {
         List<ManagerEvent> events = history.events();
         boolean isKept = ringEpoch >= history.oldestRingEpoch()

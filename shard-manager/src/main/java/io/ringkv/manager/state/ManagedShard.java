@@ -37,8 +37,8 @@ public record ManagedShard(
     /**
      * Checks what holds at all times.
      *
-     * @throws IllegalArgumentException if the record has a leader hint or no replica, the level is below 1, or the reserved
-     *     epoch below that of the record
+     * @throws IllegalArgumentException if the record has a leader hint or no replica, the level is below 1, or the
+     *     reserved epoch below that of the record
      */
     public ManagedShard {
         Objects.requireNonNull(record, "record");

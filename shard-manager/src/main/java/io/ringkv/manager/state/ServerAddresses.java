@@ -32,7 +32,9 @@ public record ServerAddresses(String client, String peer, String raft, String ht
                 record.clientAddress(), record.peerAddress(), record.raftAddress(), record.httpAddress());
     }
 
-    /** Whether the client, peer and Raft addresses are unchanged. Below {@link Feature#ADDRESS_CHANGES} they must be. */
+    /**
+     * Whether the client, peer and Raft addresses are unchanged. Below {@link Feature#ADDRESS_CHANGES} they must be.
+     */
     public boolean hasSameFixedAddressesAs(ServerRecord record) {
         return client.equals(record.clientAddress())
                 && peer.equals(record.peerAddress())

@@ -133,8 +133,8 @@ public final class StateMessages {
     }
 
     /**
-     * Refuses a registration whose addresses no process could parse in the shard map. Only the leader checks this, before
-     * it proposes, so that old logs replay as before.
+     * Refuses a registration whose addresses no process could parse in the shard map. Only the leader checks this,
+     * before it proposes, so that old logs replay as before.
      *
      * @throws io.ringkv.common.error.RingKvException ADDRESS_INVALID
      */

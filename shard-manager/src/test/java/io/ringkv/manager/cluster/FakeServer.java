@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A KV server as far as the manager can tell: registers, reports, and obeys, without any data. Follows redirects. Used by
- * one thread.
+ * A KV server as far as the manager can tell: registers, reports, and obeys, without any data. Follows redirects. Used
+ * by one thread.
  */
 final class FakeServer {
 

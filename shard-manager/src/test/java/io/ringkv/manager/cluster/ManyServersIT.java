@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three managers form a cluster of simulated servers, and repair it after the loss of a zone. The test prints what each phase costs
- * them. {@code -Dringkv.servers} sets the size.
+ * Three managers form a cluster of simulated servers, and repair it after the loss of a zone. The test prints what each
+ * phase costs them. {@code -Dringkv.servers} sets the size.
  */
 @Tag("soak")
 class ManyServersIT {

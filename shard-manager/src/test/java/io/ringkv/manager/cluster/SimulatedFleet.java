@@ -34,15 +34,18 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
 /**
- * Servers without data, in four zones. Each has its own connections to the managers, sends a heartbeat every 500 ms and watches
- * the shard map. All run on one event loop.
+ * Servers without data, in four zones. Each has its own connections to the managers, sends a heartbeat every 500 ms and
+ * watches the shard map. All run on one event loop.
  */
 final class SimulatedFleet implements AutoCloseable {
     static final String THREAD = "fleet";
     private static final int ZONES = 4;
     private static final int HEARTBEAT_MILLIS = 500;
 
-    /** Leaves the maps unparsed. Parsing one for each server would stall the event loop until the managers close its connections. */
+    /**
+     * Leaves the maps unparsed. Parsing one for each server would stall the event loop until the managers close its
+     * connections.
+     */
     private static final MethodDescriptor<WatchShardMapRequest, Empty> WATCH =
             ClusterGrpc.getWatchShardMapMethod().toBuilder(
                             ProtoUtils.marshaller(WatchShardMapRequest.getDefaultInstance()),

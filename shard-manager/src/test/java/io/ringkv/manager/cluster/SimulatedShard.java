@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongPredicate;
 
-/** The Raft group of a shard without data, in which every instruction and election succeeds at once. Not thread-safe. */
+/**
+ * The Raft group of a shard without data, in which every instruction and election succeeds at once. Not thread-safe.
+ */
 final class SimulatedShard {
     private final ReplicaReport.Builder group;
     private final List<Long> voters = new ArrayList<>();

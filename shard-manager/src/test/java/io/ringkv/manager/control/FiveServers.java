@@ -22,7 +22,9 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Five servers, links between them that can be cut, and the manager they report to; what they report a subclass says. */
+/**
+ * Five servers, links between them that can be cut, and the manager they report to; what they report a subclass says.
+ */
 public abstract class FiveServers {
 
     static final long TICK = 500;

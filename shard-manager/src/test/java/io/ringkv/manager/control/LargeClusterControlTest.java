@@ -30,8 +30,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The manager of a large cluster follows its log once per tick. Invariant: that delay never makes it refuse a server, act after it
- * has lost its leadership, or propose a step twice.
+ * The manager of a large cluster follows its log once per tick. Invariant: that delay never makes it refuse a server,
+ * act after it has lost its leadership, or propose a step twice.
  */
 class LargeClusterControlTest {
     private static final int SERVERS = 70;

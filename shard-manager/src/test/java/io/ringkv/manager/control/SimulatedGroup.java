@@ -25,8 +25,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager group without Raft, by its contract only: one log, at most one member that can append, and members that go on
- * believing they lead for a while. Entries get lost before the log, or answers after it.
+ * A manager group without Raft, by its contract only: one log, at most one member that can append, and members that go
+ * on believing they lead for a while. Entries get lost before the log, or answers after it.
  */
 final class SimulatedGroup {
 

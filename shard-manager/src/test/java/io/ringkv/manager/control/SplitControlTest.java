@@ -386,7 +386,10 @@ class SplitControlTest extends LeadingManager {
                 .isEqualTo(3);
     }
 
-    /** Reports three keyspaces on shard 1, in the order of their tokens, of which the one at this position has this size. */
+    /**
+     * Reports three keyspaces on shard 1, in the order of their tokens, of which the one at this position has this
+     * size.
+     */
     private List<Token> reportKeyspaces(int position, long bytes) {
         List<String> names = IntStream.range(0, 99)
                 .mapToObj(number -> "k" + number)

@@ -20,8 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The manager's log holds commands, which every replay decides again. A changed rule must therefore never change the
- * result of a log that was already written.
- * {@link GoldenLog} describes the files.
+ * result of a log that was already written. {@link GoldenLog} describes the files.
  */
 class GoldenLogTest {
     private static final GoldenFiles FILES =

@@ -26,9 +26,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * What the driver does in every step of every kind of operation when one thing goes wrong there, compared with a text that
- * was read and found right. One line per case: instructions as they change, {@code x2} if given twice, and how it ends. What is
- * undone has a text of its own: operations that were cancelled, and one thing that goes wrong in a step of the undoing.
+ * What the driver does in every step of every kind of operation when one thing goes wrong there, compared with a text
+ * that was read and found right. One line per case: instructions as they change, {@code x2} if given twice, and how it
+ * ends. What is undone has a text of its own: operations that were cancelled, and one thing that goes wrong in a step
+ * of the undoing.
  */
 class OperationTranscriptsTest {
 
@@ -252,7 +253,9 @@ class OperationTranscriptsTest {
             shard.goOn();
         }
 
-        /** What was sent arrives after the fence of the undoing, or, if it was sent for the undoing, after all is over. */
+        /**
+         * What was sent arrives after the fence of the undoing, or, if it was sent for the undoing, after all is over.
+         */
         private void arriveLate() {
             if (late != null && lateOf != null) {
                 boolean isObeyed = shard.obey(lateOf, late);

@@ -9,8 +9,8 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Guards against: a server that has just started is made leader, and the shard stalls until it has replayed its log. Or a
- * slow server leads a shard for as long as one of its replicas is being moved.
+ * Guards against: a server that has just started is made leader, and the shard stalls until it has replayed its log. Or
+ * a slow server leads a shard for as long as one of its replicas is being moved.
  */
 class SuccessorTest {
     private static final ServerId LEADER = new ServerId(2);

@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Whether every shard can be led by one of its voters with so many leaders per server at most: plain augmenting paths. */
+/**
+ * Whether every shard can be led by one of its voters with so many leaders per server at most: plain augmenting paths.
+ */
 public final class NaiveLeaderMatching {
 
     private final List<PlacedShard> shards;

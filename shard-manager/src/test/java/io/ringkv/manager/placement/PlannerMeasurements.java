@@ -115,8 +115,8 @@ final class PlannerMeasurements {
     }
 
     /**
-     * No plan can copy fewer: what is missing of the wanted replicas has to be copied, and what a server lacks of an even
-     * share has to come to it.
+     * No plan can copy fewer: what is missing of the wanted replicas has to be copied, and what a server lacks of an
+     * even share has to come to it.
      */
     private static long fewest(PlacementView view) {
         Map<ServerId, Integer> held = new TreeMap<>();

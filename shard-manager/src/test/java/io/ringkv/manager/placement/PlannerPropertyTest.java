@@ -53,7 +53,9 @@ class PlannerPropertyTest {
         return new PlacementView(view.servers(), view.shards(), view.replicationFactor(), PlacementTolerances.DEFAULTS);
     }
 
-    /** Chance decides what starts first and what does not come off at once; the number of copies does not depend on it. */
+    /**
+     * Chance decides what starts first and what does not come off at once; the number of copies does not depend on it.
+     */
     @Test
     void copiesAsManyAsPlannedWhateverStartsFirst() {
         for (long seed : Seeds.of(SEEDED_CLUSTERS)) {

@@ -289,7 +289,10 @@ public final class SimulatedPlacement {
         }
     }
 
-    /** Whether a missing replica can certainly be made without crowding a zone: only the planner predicts disk and memory use. */
+    /**
+     * Whether a missing replica can certainly be made without crowding a zone: only the planner predicts disk and
+     * memory use.
+     */
     private boolean hasPlaceInOtherZone(ShardView shard, ShardOperation operation) {
         return servers.values().stream()
                 .filter(server -> server.state() == ServerState.ACTIVE && server.isHeard() && !server.isInMaintenance())

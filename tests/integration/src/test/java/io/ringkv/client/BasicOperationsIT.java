@@ -220,7 +220,9 @@ final class BasicOperationsIT {
                 .isEqualTo(600_000);
     }
 
-    /** Guards against: what was not asked for, because time was over, is missing from the answer as if it did not exist. */
+    /**
+     * Guards against: what was not asked for, because time was over, is missing from the answer as if it did not exist.
+     */
     @Test
     void readsAllKeysOrFails() {
         blocking.put(KEY, ONE);

@@ -80,7 +80,9 @@ final class ConnectionIT {
         assertThat(cluster.shardOf(KEY).executedTwice()).isZero();
     }
 
-    /** Guards against: requests are used to find out whether a frozen server is back, and each waits a second for it. */
+    /**
+     * Guards against: requests are used to find out whether a frozen server is back, and each waits a second for it.
+     */
     @Test
     void noRequestWaitsForAServerThatIsKnownToBeSilent() {
         blocking.put(KEY, VALUE);
@@ -279,8 +281,8 @@ final class ConnectionIT {
     }
 
     /**
-     * Guards against: all processes, or the way to them, are so slow that none gives a map before it is left for the next, and the client
-     * starts again forever.
+     * Guards against: all processes, or the way to them, are so slow that none gives a map before it is left for the
+     * next, and the client starts again forever.
      */
     @Test
     void anEndpointThatTakesLongToAnswerIsGivenTheTimeInTheEnd() throws IOException {
@@ -304,7 +306,9 @@ final class ConnectionIT {
         }
     }
 
-    /** Guards against: a large answer takes longer than a server may be silent, is broken off, and starts again forever. */
+    /**
+     * Guards against: a large answer takes longer than a server may be silent, is broken off, and starts again forever.
+     */
     @Test
     void aLargeAnswerMayTakeItsTime() throws IOException {
         try (ForgetfulRelay link = relayTo(cluster.leaderOf(KEY), 0);

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs all workloads on a cluster of processes, under all faults that this machine supports and with a
- * new seed each time, to find what no fixed list of cases covers.
+ * Runs all workloads on a cluster of processes, under all faults that this machine supports and with a new seed each
+ * time, to find what no fixed list of cases covers.
  */
 @EnabledOnOs(OS.LINUX)
 @Tag("system")

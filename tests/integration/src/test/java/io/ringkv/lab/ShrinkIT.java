@@ -19,7 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(OS.LINUX)
 final class ShrinkIT {
 
-    /** Servers that forget which requests they have seen count twice without any fault, as soon as a connection breaks. */
+    /**
+     * Servers that forget which requests they have seen count twice without any fault, as soon as a connection breaks.
+     */
     @Test
     void leavesOutTheFaultsThatHaveNothingToDoWithIt(@TempDir Path directory) throws Exception {
         Path run = directory.resolve("run");

@@ -23,7 +23,8 @@ import java.util.regex.Pattern;
  * Checks three rules against the keys that the two clusters really have, and collects the violations.
  *
  * <ol>
- *   <li>After planned steps, at most one side takes writes. After a forced one, no command takes the sides for one history.
+ *   <li>After planned steps, at most one side takes writes. After a forced one, no command takes the sides for one
+ *       history.
  *   <li>No command discards an acknowledged write without a flag that asks for it, or mixes two tenants.
  *   <li>What a command reports is true when it ends.
  * </ol>

@@ -27,8 +27,8 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * One seed: an operator runs the real commands between two clusters, in both directions, while tenants come and go. All runs on one
- * thread. Other things, even whole commands, happen between any two calls of a command.
+ * One seed: an operator runs the real commands between two clusters, in both directions, while tenants come and go. All
+ * runs on one thread. Other things, even whole commands, happen between any two calls of a command.
  */
 final class MirrorSimulation implements SimulatedProcess.World {
     private static final List<String> NAMES = List.of("a", "b", "c");
@@ -41,7 +41,9 @@ final class MirrorSimulation implements SimulatedProcess.World {
 
     private static final int PAUSE_ACTIONS = 4;
 
-    /** A process that follows all keyspaces meets events for so many rounds, and must then catch up in the quiet ones. */
+    /**
+     * A process that follows all keyspaces meets events for so many rounds, and must then catch up in the quiet ones.
+     */
     private static final int BUSY_ROUNDS = 8;
 
     private static final int QUIET_ROUNDS = 12;

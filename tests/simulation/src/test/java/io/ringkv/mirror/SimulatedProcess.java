@@ -30,7 +30,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/** The connections and threads of one command. Any of its calls may fail, lose its reply, arrive late, or be its last. */
+/**
+ * The connections and threads of one command. Any of its calls may fail, lose its reply, arrive late, or be its last.
+ */
 final class SimulatedProcess implements Workers {
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -57,7 +59,9 @@ final class SimulatedProcess implements Workers {
 
         void later(Runnable call);
 
-        /** A process may pause here for long, because the managers cannot see what happens to its keyspace meanwhile. */
+        /**
+         * A process may pause here for long, because the managers cannot see what happens to its keyspace meanwhile.
+         */
         void beforeChangeOfUsers(SimulatedProcess process);
 
         /** A command changes the users of a keyspace. */

@@ -24,8 +24,8 @@ import java.util.function.BiFunction;
 import java.util.random.RandomGenerator;
 
 /**
- * The applications and the platform, which write to keyspaces and create, delete and restore them. Each write adds a key of its own. The
- * keys, the user and the quota of a keyspace name its tenant, so that a mixture of two shows.
+ * The applications and the platform, which write to keyspaces and create, delete and restore them. Each write adds a
+ * key of its own. The keys, the user and the quota of a keyspace name its tenant, so that a mixture of two shows.
  */
 final class Tenants {
     private static final long QUOTA = 1 << 30;

@@ -13,7 +13,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** Serves {@code /metrics} for {@code ringkv backup follow}. It uses the JDK's server, because the command line lacks the libraries of a node. */
+/**
+ * Serves {@code /metrics} for {@code ringkv backup follow}. It uses the JDK's server, because the command line lacks
+ * the libraries of a node.
+ */
 public final class FollowMetrics implements AutoCloseable {
     private static final int THREADS = 4;
     private static final String TEXT = """

@@ -57,10 +57,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the native keys of a prefix in a running cluster equal to those of a backup, with ordinary writes. It is not atomic, and safe to repeat.
+ * Makes the native keys of a prefix in a running cluster equal to those of a backup, with ordinary writes. It is not
+ * atomic, and safe to repeat.
  *
- * <p>Invariant: it changes no key that another lease holds, or that was written after it was compared. At one instant after its writes, each key
- * of the prefix equalled the backup, or is reported as skipped or expired.
+ * <p>Invariant: it changes no key that another lease holds, or that was written after it was compared. At one instant
+ * after its writes, each key of the prefix equalled the backup, or is reported as skipped or expired.
  */
 public final class PrefixRestore {
     private static final int WINDOW_BYTES = 4 << 20;
@@ -71,7 +72,10 @@ public final class PrefixRestore {
     /** Each takes a descriptor, and memory for a chunk. */
     static final int OPEN_FILES_MAX = 32;
 
-    /** A TTL that is a hundredth shorter than the saved one, but at most this much, counts as equal. A second run then rewrites nothing. */
+    /**
+     * A TTL that is a hundredth shorter than the saved one, but at most this much, counts as equal. A second run then
+     * rewrites nothing.
+     */
     private static final long TTL_TOLERANCE_MILLIS_MAX = 60_000;
 
     private static final int KNOWN_LEASES_MAX = 10_000;
@@ -124,7 +128,8 @@ public final class PrefixRestore {
     private boolean mayHaveWritten;
 
     /**
-     * Unless it {@code writes}, it only reports what would happen. A key that changes after it was restored is reported twice.
+     * Unless it {@code writes}, it only reports what would happen. A key that changes after it was restored is reported
+     * twice.
      *
      * @param clock for wall-clock deadlines, below feature level 6. From then on the cluster's clock decides
      */
@@ -180,7 +185,9 @@ public final class PrefixRestore {
         }
     }
 
-    /** After {@link #run} has failed: waits for the writes under way, and returns false if certainly no key was changed. */
+    /**
+     * After {@link #run} has failed: waits for the writes under way, and returns false if certainly no key was changed.
+     */
     public boolean mayHaveWritten() {
         while (!unanswered.isEmpty()) {
             try {
@@ -383,8 +390,8 @@ public final class PrefixRestore {
     }
 
     /**
-     * Reads the keys with which a {@link PrefixRestore} compares its backup. The values that a restore replaces may exceed
-     * what the shards keep for a cut, so a scan can continue at a later one. Not thread-safe.
+     * Reads the keys with which a {@link PrefixRestore} compares its backup. The values that a restore replaces may
+     * exceed what the shards keep for a cut, so a scan can continue at a later one. Not thread-safe.
      *
      * <p>Invariant: a scan passes each key at most once and in order, as it was at one of the cuts.
      */

@@ -73,7 +73,10 @@ public abstract class ClientCommand extends RingKvTask {
         return DEFAULT_TIMEOUT;
     }
 
-    /** Returns the shard map. The client waits for its first one only for the default time, so this repeats that for a longer timeout that the user has set. */
+    /**
+     * Returns the shard map. The client waits for its first one only for the default time, so this repeats that for a
+     * longer timeout that the user has set.
+     */
     protected final ShardMap shardMap(RingKvClient client) {
         Duration given = connectionOptions.timeout(Objects.requireNonNullElse(profile.timeout(), DEFAULT_TIMEOUT));
         for (long waits = given.dividedBy(DEFAULT_TIMEOUT); ; waits--) {

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The output of a command: data goes to standard output in the requested format, and messages go to standard error. If
  * data cannot be written, the command ends with an {@link OutputFailure}. If the reader has closed the pipe, further
- * data is dropped instead, so that the command still reaches its exit code. Control characters are escaped in
- * messages, and in data that goes to a terminal. Used by one thread.
+ * data is dropped instead, so that the command still reaches its exit code. Control characters are escaped in messages,
+ * and in data that goes to a terminal. Used by one thread.
  */
 public final class Console {
     /** Schema version of all JSON documents. Within a version, fields are only added. */

@@ -62,8 +62,8 @@ public final class CredentialOptions {
     }
 
     /**
-     * The first source that names a user or a token decides who signs in. The password may come from any source that does
-     * not name another user.
+     * The first source that names a user or a token decides who signs in. The password may come from any source that
+     * does not name another user.
      *
      * @param profile its settings by key
      * @param isProfileNamed whether a flag has named the profile, which then precedes the environment

@@ -25,9 +25,10 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * Lets users name a server or manager by its address or host name. Before a {@link ClientCommand} runs, such a name in an argument
- * with the label {@link #SERVER} or {@link #MANAGER} is replaced by the member's label. This happens in the client, so
- * that host names mean what they mean to the user, and managers of every release understand the request. Stateless.
+ * Lets users name a server or manager by its address or host name. Before a {@link ClientCommand} runs, such a name in
+ * an argument with the label {@link #SERVER} or {@link #MANAGER} is replaced by the member's label. This happens in the
+ * client, so that host names mean what they mean to the user, and managers of every release understand the request.
+ * Stateless.
  */
 public final class MemberNames {
     /** The {@code paramLabel} of an argument that names a server. */

@@ -7,7 +7,10 @@ import io.ringkv.support.build.BuildVersion;
 import java.util.Map;
 import java.util.Optional;
 
-/** The connection of a command to a second cluster. It takes no flag or variable of the first, so that no secret goes to the wrong one. */
+/**
+ * The connection of a command to a second cluster. It takes no flag or variable of the first, so that no secret goes to
+ * the wrong one.
+ */
 public final class OtherCluster {
     private OtherCluster() {}
 

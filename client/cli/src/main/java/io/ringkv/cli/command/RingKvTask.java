@@ -52,7 +52,8 @@ public abstract class RingKvTask implements Callable<Integer> {
      * Does the work.
      *
      * @return the exit code, see {@link io.ringkv.common.error.ExitCode}
-     * @throws Exception reported by the root: a {@link io.ringkv.common.error.RingKvException} with its code and message
+     * @throws Exception reported by the root: a {@link io.ringkv.common.error.RingKvException} with its code and
+     *     message
      */
     protected abstract int run(Console console) throws Exception;
 
@@ -72,7 +73,10 @@ public abstract class RingKvTask implements Callable<Integer> {
         }
     }
 
-    /** Fails with INVALID_ARGUMENT. Unlike {@link #require}, it is for a value that is wrong, and does not point to the help. */
+    /**
+     * Fails with INVALID_ARGUMENT. Unlike {@link #require}, it is for a value that is wrong, and does not point to the
+     * help.
+     */
     public static void refuseIf(boolean isInvalid, String sentence) {
         if (isInvalid) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, sentence);

@@ -17,8 +17,8 @@ public final class SecretInput {
     private SecretInput() {}
 
     /**
-     * The one line of a file that is not blank; {@code -} is standard input. Spaces around it are kept, because they may
-     * belong to a password.
+     * The one line of a file that is not blank; {@code -} is standard input. Spaces around it are kept, because they
+     * may belong to a password.
      */
     public static String read(String file, CliContext context) {
         String source = file.equals("-") ? "Standard input" : "The file " + file;

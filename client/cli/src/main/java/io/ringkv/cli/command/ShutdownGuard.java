@@ -5,8 +5,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets a command clean up after SIGINT, SIGTERM or SIGHUP. The signal interrupts the command's thread, as Ctrl-C does in
- * the shell, and the process exits when the guard has been closed.
+ * Lets a command clean up after SIGINT, SIGTERM or SIGHUP. The signal interrupts the command's thread, as Ctrl-C does
+ * in the shell, and the process exits when the guard has been closed.
  */
 public final class ShutdownGuard implements AutoCloseable {
     /** Longer than the timeouts of the requests that release a lock. */

@@ -52,7 +52,9 @@ public final class TlsFlags {
         return resolve(environment, Profile.read(profile, environment));
     }
 
-    /** Takes the variables if any is set, and otherwise the profile, so that the files of two clusters are not mixed. */
+    /**
+     * Takes the variables if any is set, and otherwise the profile, so that the files of two clusters are not mixed.
+     */
     Optional<TlsOptions> resolve(Map<String, String> environment, Profile profile) {
         Map<String, String> variables = new HashMap<>();
         VARIABLES.forEach((name, variable) -> {

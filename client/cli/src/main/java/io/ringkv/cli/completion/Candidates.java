@@ -10,8 +10,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Lists the words that may follow at each place of a command line. A place is a command ({@code ringkv op}), its options
- * ({@code ringkv op list:options}), or the value of an option ({@code ringkv op list -o}).
+ * Lists the words that may follow at each place of a command line. A place is a command ({@code ringkv op}), its
+ * options ({@code ringkv op list:options}), or the value of an option ({@code ringkv op list -o}).
  */
 final class Candidates {
     private final Map<String, List<String>> placesByWords = new LinkedHashMap<>();

@@ -30,7 +30,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The operations of a {@code ringkv txn} that uses a range. Unlike in a batch, the client evaluates them. Used once, by one thread. */
+/**
+ * The operations of a {@code ringkv txn} that uses a range. Unlike in a batch, the client evaluates them. Used once, by
+ * one thread.
+ */
 final class RangeTransaction {
 
     /** Each returns its part of the JSON output. */

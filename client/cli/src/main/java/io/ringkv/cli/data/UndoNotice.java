@@ -92,7 +92,10 @@ final class UndoNotice {
                 : after(transaction.undoOffer().join());
     }
 
-    /** Call it after keys were deleted. Prints the command that undoes that, or why there is none, and returns the fields for JSON output. */
+    /**
+     * Call it after keys were deleted. Prints the command that undoes that, or why there is none, and returns the
+     * fields for JSON output.
+     */
     Map<String, Object> after(UndoOffer recorded) {
         List<UndoOffer> offers = windows.isEmpty()
                 ? List.of(recorded)

@@ -30,7 +30,10 @@ final class HistoryCheck {
                         "Close the snapshot or stop its client, and check that backups keep up; see ringkv status -v.");
     }
 
-    /** A backup of a busy shard often needs more than the usual history, and so counts only once it has used half of the room. */
+    /**
+     * A backup of a busy shard often needs more than the usual history, and so counts only once it has used half of the
+     * room.
+     */
     private static boolean isHeldBack(ShardHistory history) {
         if (history.getPinsCount() == 0 || history.getPins(0).getKind() == Kind.DELETION) {
             return false;

@@ -10,7 +10,9 @@ import io.ringkv.support.health.Nodes;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Rewrites the findings about servers and managers for a cluster of nodes, so that one dead host is one finding. Pure. */
+/**
+ * Rewrites the findings about servers and managers for a cluster of nodes, so that one dead host is one finding. Pure.
+ */
 final class NodeChecks {
     static final String NODES = "nodes";
 

@@ -11,7 +11,8 @@ import java.util.stream.Stream;
 /**
  * The limit on the number of files that a process may have open.
  *
- * @param pid of the server or manager whose limit it is; 0 = of this process, and of what is started from the same shell
+ * @param pid of the server or manager whose limit it is; 0 = of this process, and of what is started from the same
+ *     shell
  * @param files the limit; 0 = not known
  */
 record OpenFileLimit(long pid, long files) {

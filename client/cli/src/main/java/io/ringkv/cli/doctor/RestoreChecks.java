@@ -7,7 +7,10 @@ import io.ringkv.common.health.ClusterHealth;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Checks the age of the archive, for an unfinished restore of a backup, and for the damage that a restore of only some data directories does. Pure. */
+/**
+ * Checks the age of the archive, for an unfinished restore of a backup, and for the damage that a restore of only some
+ * data directories does. Pure.
+ */
 final class RestoreChecks {
     private RestoreChecks() {}
 

@@ -20,8 +20,8 @@ import org.jline.utils.Signals;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The command that runs under a lock, with all processes that it starts. It gets a session and process group of its own,
- * unless it would lose a terminal that way.
+ * The command that runs under a lock, with all processes that it starts. It gets a session and process group of its
+ * own, unless it would lose a terminal that way.
  *
  * <p>Invariant: {@link #close} returns only when the job is gone, and kills it before the lease can expire.
  */
@@ -43,8 +43,8 @@ final class Job implements AutoCloseable {
     private static final List<String> SUSPENDING = List.of("TSTP", "TTIN", "TTOU");
 
     /**
-     * Leads the job's session and waits for the command, without a time limit. The command must not be the leader, or its
-     * own setsid would fail or fork. Unlike a shell, this parent leaves the environment as it is.
+     * Leads the job's session and waits for the command, without a time limit. The command must not be the leader, or
+     * its own setsid would fail or fork. Unlike a shell, this parent leaves the environment as it is.
      */
     private static final List<String> PARENT = List.of("setsid", "--", "timeout", "--foreground", "--", "0");
 

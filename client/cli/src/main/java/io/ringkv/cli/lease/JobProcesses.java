@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Finds the processes of a job: the command, its descendants and, on Linux, all that are in its session or have inherited
- * its marker variable. The last two rules find the processes whose parent has exited. Thread-safe.
+ * Finds the processes of a job: the command, its descendants and, on Linux, all that are in its session or have
+ * inherited its marker variable. The last two rules find the processes whose parent has exited. Thread-safe.
  */
 final class JobProcesses {
     private final ProcessHandle root;

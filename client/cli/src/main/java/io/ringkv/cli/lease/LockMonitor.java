@@ -16,7 +16,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Notices the loss of a lock. The lease does not notice when somebody deletes the key, so that is read every second. */
+/**
+ * Notices the loss of a lock. The lease does not notice when somebody deletes the key, so that is read every second.
+ */
 final class LockMonitor {
     private static final long CHECK_NANOS = 1_000_000_000;
 

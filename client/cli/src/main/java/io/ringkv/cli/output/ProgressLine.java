@@ -68,7 +68,7 @@ public final class ProgressLine {
         }
     }
 
-    /** Returns a bar such as {@code [######------]  50 %}. */
+    /** Returns a bar such as {@code [######------] 50 %}. */
     public static String bar(long done, long total, int width) {
         double part = total <= 0 ? 1 : Math.min(1.0, Math.max(0, (double) done / total));
         int full = (int) (part * width);

@@ -22,7 +22,9 @@ public final class Polling {
         this.deadline = Deadline.after(clock, timeout);
     }
 
-    /** Waits for the next attempt. Returns false, at once, if the attempt would have too little time to get an answer. */
+    /**
+     * Waits for the next attempt. Returns false, at once, if the attempt would have too little time to get an answer.
+     */
     public boolean pause() throws InterruptedException {
         if (remainingMillis() <= 2 * PAUSE_MILLIS) {
             return false;

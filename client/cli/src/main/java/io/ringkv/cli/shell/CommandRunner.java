@@ -30,7 +30,9 @@ import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Runs {@code ringkv} commands on the connection of a shell. Used by one thread at a time, apart from {@link #cancel}. */
+/**
+ * Runs {@code ringkv} commands on the connection of a shell. Used by one thread at a time, apart from {@link #cancel}.
+ */
 final class CommandRunner {
     /** These take over the signals or the terminal of their process. */
     private static final Set<String> NEED_OWN_PROCESS =

@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * Runs the commands of a line, and implements those that exist only in the shell.
- * Used by one thread at a time, apart from {@link #cancel}. A cancelled interpreter is not
- * used again, so a command that is slow to end cannot disturb later ones.
+ * Runs the commands of a line, and implements those that exist only in the shell. Used by one thread at a time, apart
+ * from {@link #cancel}. A cancelled interpreter is not used again, so a command that is slow to end cannot disturb
+ * later ones.
  */
 final class Interpreter {
     static final List<String> LOG_LEVELS = List.of("ALL", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", "OFF");

@@ -12,7 +12,8 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Splits typed text into commands and their arguments. Unlike a Unix shell, it changes nothing in a word except the
- * quotes around the whole of it, unless the syntax is {@link Syntax#DEV_SCRIPT}; docs/reference/shell.md has the rules. Used once.
+ * quotes around the whole of it, unless the syntax is {@link Syntax#DEV_SCRIPT}; docs/reference/shell.md has the rules.
+ * Used once.
  */
 final class LineParser {
     /**

@@ -14,7 +14,8 @@ import java.util.Optional;
 /**
  * The part of a batch that a watch prints.
  *
- * @param cursor continues after these events and skips no other. If they end inside a revision, it repeats that revision
+ * @param cursor continues after these events and skips no other. If they end inside a revision, it repeats that
+ *     revision
  * @param changes how many of the events are puts and deletes
  */
 record Printable(List<WatchEvent> events, Optional<WatchCursor> cursor, long changes) {

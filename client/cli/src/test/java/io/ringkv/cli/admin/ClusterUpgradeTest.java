@@ -10,7 +10,9 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.ClusterStatus;
 import org.junit.jupiter.api.Test;
 
-/** What {@code cluster upgrade}, {@code status} and {@code doctor} say about feature levels and the managers' states. */
+/**
+ * What {@code cluster upgrade}, {@code status} and {@code doctor} say about feature levels and the managers' states.
+ */
 final class ClusterUpgradeTest {
     private final MemoryClient client = new MemoryClient();
 

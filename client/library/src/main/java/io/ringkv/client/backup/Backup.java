@@ -141,7 +141,10 @@ public final class Backup {
         return content.length();
     }
 
-    /** One sentence for each kind of data that the cluster had, and that a restore of the whole cluster does not bring back. */
+    /**
+     * One sentence for each kind of data that the cluster had, and that a restore of the whole cluster does not bring
+     * back.
+     */
     public List<String> leftOut() {
         return leftOut(
                 content.leasedKeys(), manifest().deletedKeyspaces(), manifest().closedMirrors());

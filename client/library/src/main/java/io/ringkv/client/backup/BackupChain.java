@@ -116,9 +116,11 @@ record BackupChain(
     }
 
     /**
-     * The records of a token range, as a later backup builds on them. A shard is only ever split, so one file has them all.
+     * The records of a token range, as a later backup builds on them. A shard is only ever split, so one file has them
+     * all.
      *
-     * @param shardTimeMillis that of the later backup. The remaining TTLs are counted down to it, so that they are no change
+     * @param shardTimeMillis that of the later backup. The remaining TTLs are counted down to it, so that they are no
+     *     change
      */
     Iterator<Entry> shardRecords(TokenRange range, long shardTimeMillis, DataFile.Readers readers) {
         Manifest.Shard shard = manifest.shards().stream()

@@ -32,7 +32,10 @@ public interface BackupContent {
         return 0;
     }
 
-    /** False if the keys may be newer than the last listing of a keyspace's leases, so that a lease which it lacks may still run. */
+    /**
+     * False if the keys may be newer than the last listing of a keyspace's leases, so that a lease which it lacks may
+     * still run.
+     */
     default boolean knowsAllLeases() {
         return true;
     }

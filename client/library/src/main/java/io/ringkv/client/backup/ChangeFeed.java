@@ -33,10 +33,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the changes of many sources, with one open request each, so that a shard without a leader delays no other. Not thread-safe, except
- * for {@link #await}.
+ * Follows the changes of many sources, with one open request each, so that a shard without a leader delays no other.
+ * Not thread-safe, except for {@link #await}.
  *
- * <p>Invariant: the listener gets every change of a source in order, until the source ends. A gap ends it, and is never bridged.
+ * <p>Invariant: the listener gets every change of a source in order, until the source ends. A gap ends it, and is never
+ * bridged.
  *
  * @param <T> what the user keeps with a source. Both halves of a split inherit it
  */
@@ -44,7 +45,9 @@ public final class ChangeFeed<T> {
     /** A source that has caught up rests this long, so that a page has many changes. */
     private static final long REST_MILLIS = 100;
 
-    /** So often a shard is asked which of its idle keyspaces have changed. Below feature level 6, each of them is asked. */
+    /**
+     * So often a shard is asked which of its idle keyspaces have changed. Below feature level 6, each of them is asked.
+     */
     private static final long IDLE_MILLIS = 1_000;
 
     private static final Set<ErrorCode> ENDS =
@@ -134,7 +137,10 @@ public final class ChangeFeed<T> {
     private final Semaphore replies = new Semaphore(0);
     private long polledMillis = Long.MIN_VALUE;
 
-    /** With {@code withPrevious}, which needs feature level 5, a change has the entry that it replaced. Only the history has those, and not the replicas' feeds. */
+    /**
+     * With {@code withPrevious}, which needs feature level 5, a change has the entry that it replaced. Only the history
+     * has those, and not the replicas' feeds.
+     */
     public ChangeFeed(Shards shards, Duration timeout, boolean withPrevious, Listener<T> listener) {
         this.shards = shards;
         this.timeout = timeout;

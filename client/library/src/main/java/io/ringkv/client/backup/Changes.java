@@ -11,8 +11,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The difference between two sequences of records in key order: the records that are new or differ, and for each deleted key an entry with
- * the version 0. A keyspace's leases have no key, come first, and are never taken from the base. Pure.
+ * The difference between two sequences of records in key order: the records that are new or differ, and for each
+ * deleted key an entry with the version 0. A keyspace's leases have no key, come first, and are never taken from the
+ * base. Pure.
  *
  * <p>Invariant: {@link #apply} gives exactly the records that a {@link Finder} was given, if both get the same base.
  */

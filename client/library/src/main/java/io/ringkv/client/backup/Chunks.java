@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Compresses the chunks of a data file with Deflate. Pure. */
 final class Chunks {
-    /** Deflate is slowest on data that it cannot shrink, so a sample of this size decides whether a chunk is worth it. */
+    /**
+     * Deflate is slowest on data that it cannot shrink, so a sample of this size decides whether a chunk is worth it.
+     */
     private static final int SAMPLE_BYTES = 16 << 10;
 
     private Chunks() {}

@@ -52,8 +52,8 @@ import java.util.stream.IntStream;
  * the cut is closed.
  *
  * <p>Invariant: at some instant, every shard had paused its writes at its revision and had no prepared transaction. A
- * shard pauses from CUT until its hold ends, so it is enough that all have answered CUT before the first RELEASE is sent,
- * and that each hold still stands at its RELEASE.
+ * shard pauses from CUT until its hold ends, so it is enough that all have answered CUT before the first RELEASE is
+ * sent, and that each hold still stands at its RELEASE.
  */
 public final class Cut implements AutoCloseable {
     /** A shard ends a hold by itself after this time, so no call that needs the hold waits longer. */
@@ -91,7 +91,10 @@ public final class Cut implements AutoCloseable {
         return new Cut(shards, timeout, RENEWAL_INTERVAL, Cut::mayPass, FIRST_PATIENCE_MILLIS, true);
     }
 
-    /** Like {@link #takeForArchive} with a single attempt, which keeps the shards paused for a slow one for about this long. */
+    /**
+     * Like {@link #takeForArchive} with a single attempt, which keeps the shards paused for a slow one for about this
+     * long.
+     */
     public static Cut tryOnce(Shards shards, Duration timeout, long patienceMillis) {
         return new Cut(shards, timeout, RENEWAL_INTERVAL, failure -> false, patienceMillis, true);
     }
@@ -197,7 +200,10 @@ public final class Cut implements AutoCloseable {
         return Feature.BRIEF_HISTORY.isActive(of.activeLevel()) ? retain.setForMillis(0) : retain;
     }
 
-    /** Whether the shards keep only the later changes of native keys for it, in their feeds, and not the state at the cut. */
+    /**
+     * Whether the shards keep only the later changes of native keys for it, in their feeds, and not the state at the
+     * cut.
+     */
     public boolean pinsFeeds() {
         return pinsFeeds(map);
     }
@@ -283,7 +289,10 @@ public final class Cut implements AutoCloseable {
         return wallTimeMillis;
     }
 
-    /** Tells the shards that an archive has this cut as a point. Failures are ignored, because the point is valid without it. */
+    /**
+     * Tells the shards that an archive has this cut as a point. Failures are ignored, because the point is valid
+     * without it.
+     */
     public void reportArchived(Duration ageLimit) {
         if (Feature.TIMELINES.isActive(map.activeLevel())) {
             forEachShard(
@@ -303,7 +312,8 @@ public final class Cut implements AutoCloseable {
     }
 
     /**
-     * The keyspaces that were open at the cut, each with the revision that it had then. Fails with RANGE_CHANGED after a split.
+     * The keyspaces that were open at the cut, each with the revision that it had then. Fails with RANGE_CHANGED after
+     * a split.
      *
      * @param closedMirrors receives the names of the mirrors that were closed then, or have got other keys since
      */
@@ -333,7 +343,10 @@ public final class Cut implements AutoCloseable {
         return scan(ranges, bounds, () -> {});
     }
 
-    /** @param onLater runs for each page that is of a later revision than the cut, which only one that {@link #pinsFeeds} has */
+    /**
+     * @param onLater runs for each page that is of a later revision than the cut, which only one that
+     *     {@link #pinsFeeds} has
+     */
     Iterator<Entry> scan(List<TokenRange> ranges, ScanOp.Builder bounds, Runnable onLater) {
         List<Point> met = points.stream()
                 .filter(point -> ranges.stream().anyMatch(point.range()::intersects))
@@ -371,7 +384,10 @@ public final class Cut implements AutoCloseable {
                 .iterator();
     }
 
-    /** Releases the pins that another process has left for an earlier cut of the same archive, so that the feeds drop those changes. */
+    /**
+     * Releases the pins that another process has left for an earlier cut of the same archive, so that the feeds drop
+     * those changes.
+     */
     public void releaseEarlier(List<Point> earlier) {
         if (pinsFeeds()) {
             forEachShard(earlier, point -> unpin(map, point.revision()), HOLD_LIMIT);

@@ -27,9 +27,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the state at one cut, however much is overwritten meanwhile. A thread follows the changes, and saves the value that each changed key had at
- * the cut. When a source has collected much history, it takes a later cut and releases the earlier one. A scan that then finds its revision gone
- * continues at the later cut, and takes the changed keys from the saved values.
+ * Reads the state at one cut, however much is overwritten meanwhile. A thread follows the changes, and saves the value
+ * that each changed key had at the cut. When a source has collected much history, it takes a later cut and releases the
+ * earlier one. A scan that then finds its revision gone continues at the later cut, and takes the changed keys from the
+ * saved values.
  *
  * <p>Invariant: a source is read at a later cut only after all its changes up to that cut were seen.
  *

@@ -30,7 +30,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
 /**
- * Reads, loads and deletes a whole keyspace, for backups and imports. The methods block. Leases travel as entries without a key.
+ * Reads, loads and deletes a whole keyspace, for backups and imports. The methods block. Leases travel as entries
+ * without a key.
  *
  * <p>Invariant: a keyspace that was loaded opens only after it was read back and found equal to its source.
  */
@@ -185,7 +186,8 @@ public final class KeyspaceCopy {
     }
 
     /**
-     * Loads a keyspace of a backup. Its revision jumps, so that every watcher lists again; that of a mirror stays its source's.
+     * Loads a keyspace of a backup. Its revision jumps, so that every watcher lists again; that of a mirror stays its
+     * source's.
      *
      * @param openMillis 0, or the shard time at which the closed shard of a new cluster will open
      * @param missing receives a sentence for each lease, alarm or role of a mirror that does not return as it was

@@ -62,7 +62,10 @@ public record Manifest(
     /** Adds deleted keyspaces and leased keys. Only a backup that has either uses it. */
     static final int LEASED_FORMAT = 4;
 
-    /** Adds the lineage, alarms and mirror state of each keyspace, and closed mirrors. From feature level 7, every backup with a keyspace uses it. */
+    /**
+     * Adds the lineage, alarms and mirror state of each keyspace, and closed mirrors. From feature level 7, every
+     * backup with a keyspace uses it.
+     */
     static final int LINEAGE_FORMAT = 5;
 
     private static final String CHECKSUM = "checksum ";
@@ -75,10 +78,16 @@ public record Manifest(
     /** How far the revisions of a restored cluster start above the backup's, so that fencing tokens keep rising. */
     private static final long SKIPPED_REVISIONS = 1L << 40;
 
-    /** Before any backup was made. A later origin than 1970 keeps revisions short, for clients that hold them in doubles. */
+    /**
+     * Before any backup was made. A later origin than 1970 keeps revisions short, for clients that hold them in
+     * doubles.
+     */
     private static final Instant REVISION_ORIGIN = Instant.parse("2025-01-01T00:00:00Z");
 
-    /** From here on, the restore revision of a keyspace rises slowly. It reaches 10^14, which Lua prints rounded, in the year 2091. */
+    /**
+     * From here on, the restore revision of a keyspace rises slowly. It reaches 10^14, which Lua prints rounded, in the
+     * year 2091.
+     */
     private static final Instant SLOW_KEYSPACE_REVISIONS = Instant.parse("2027-07-01T00:00:00Z");
 
     private static final long KEYSPACE_REVISIONS_PER_MILLI = 10;
@@ -93,7 +102,10 @@ public record Manifest(
      */
     public record Base(String id, String path) {}
 
-    /** A data file. Its digest and its data bytes are those of all records that it stands for, also in an incremental backup. */
+    /**
+     * A data file. Its digest and its data bytes are those of all records that it stands for, also in an incremental
+     * backup.
+     */
     public interface File {
         String fileName();
 
@@ -154,7 +166,10 @@ public record Manifest(
         }
     }
 
-    /** The file with the native keys that had a lease. Only the restore of a prefix uses them, and they are never taken from a base. */
+    /**
+     * The file with the native keys that had a lease. Only the restore of a prefix uses them, and they are never taken
+     * from a base.
+     */
     public record Leased(long fileBytes, RecordDigest digest, long dataBytes) implements File {
         static final String NAME = "leased.data";
 
@@ -194,8 +209,8 @@ public record Manifest(
     }
 
     /**
-     * The revision at which the shards of a cluster start that is restored now. It rises by one each microsecond, faster
-     * than a shard writes, so it is above all revisions of an earlier restore, whichever backup that was of.
+     * The revision at which the shards of a cluster start that is restored now. It rises by one each microsecond,
+     * faster than a shard writes, so it is above all revisions of an earlier restore, whichever backup that was of.
      */
     public long restoreRevision(Instant now) {
         return revisionAfter(restoreRevision() - SKIPPED_REVISIONS, now, Manifest::shardRevisionAt);
@@ -291,7 +306,8 @@ public record Manifest(
     }
 
     /**
-     * Reads a manifest, also one whose encoding, line ends or surrounding white space were changed when it was copied as text.
+     * Reads a manifest, also one whose encoding, line ends or surrounding white space were changed when it was copied
+     * as text.
      *
      * @param file named in errors
      * @throws RingKvException {@code BACKUP_DAMAGED} or {@code BACKUP_UNSUPPORTED}

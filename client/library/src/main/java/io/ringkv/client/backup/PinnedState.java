@@ -109,7 +109,10 @@ public final class PinnedState {
         }
     }
 
-    /** Leaves out the users and roles of keyspaces. A tenant that kept changing them could otherwise prevent every backup. */
+    /**
+     * Leaves out the users and roles of keyspaces. A tenant that kept changing them could otherwise prevent every
+     * backup.
+     */
     private static List<Object> ofCluster(AccessRules rules) {
         return List.of(
                 rules.getEnabled(),
@@ -132,7 +135,9 @@ public final class PinnedState {
                 withClosed(unread.stream()), withClosed(unread.stream().filter(KeyspaceRecord::hasMirror)));
     }
 
-    /** The names of such keyspaces, and of the mirrors among them. Those may still exist, so the backup is incomplete. */
+    /**
+     * The names of such keyspaces, and of the mirrors among them. Those may still exist, so the backup is incomplete.
+     */
     public record LeftOut(List<String> keyspaces, List<String> mirrors) {}
 
     private List<String> withClosed(Stream<KeyspaceRecord> unread) {

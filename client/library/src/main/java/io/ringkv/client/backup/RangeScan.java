@@ -49,7 +49,10 @@ public final class RangeScan implements Iterator<Entry> {
         this(shards, type, points, bounds, timeout, null);
     }
 
-    /** @param onLater if it is given, each page is read at its shard's present revision, and this runs if that is a later one */
+    /**
+     * @param onLater if it is given, each page is read at its shard's present revision, and this runs if that is a
+     *     later one
+     */
     RangeScan(
             Shards shards,
             OperationType type,

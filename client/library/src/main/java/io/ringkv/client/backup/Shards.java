@@ -51,8 +51,8 @@ public interface Shards {
     }
 
     /**
-     * Whether the map has a shard that the leading manager does not know. Shards are never merged, so the cluster has then gone back to a
-     * state from before a split. False if no leader answers.
+     * Whether the map has a shard that the leading manager does not know. Shards are never merged, so the cluster has
+     * then gone back to a state from before a split. False if no leader answers.
      */
     default boolean hasLostShard(Duration timeout) {
         return false;

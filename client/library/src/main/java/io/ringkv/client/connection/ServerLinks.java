@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  * timeout. An unresponsive server is therefore probed in the background and is not usable until it replies.
  *
  * <p>A server that has never answered at its own address is also tried through another member, which forwards. One that
- * has stopped answering there is probed through other servers, in case only the link to it is broken. While calls are forwarded,
- * the server's own address is probed in the background, and used once it works.
+ * has stopped answering there is probed through other servers, in case only the link to it is broken. While calls are
+ * forwarded, the server's own address is probed in the background, and used once it works.
  *
  * <p>Runs on the client's event loop.
  */
@@ -53,8 +53,8 @@ public final class ServerLinks implements Transport {
     private static final long DIRECT_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /**
-     * No request waits for a probe, so its welcome may take longer. A detour takes two connections, and a server that is busy with
-     * TLS handshakes would get more of them if its clients gave up and connected again.
+     * No request waits for a probe, so its welcome may take longer. A detour takes two connections, and a server that
+     * is busy with TLS handshakes would get more of them if its clients gave up and connected again.
      */
     private static final int PROBE_WELCOME_FACTOR = 3;
 
@@ -66,7 +66,10 @@ public final class ServerLinks implements Transport {
     private final Map<ServerId, Link> links = new HashMap<>();
     private final List<Connection> toFlush = new ArrayList<>();
 
-    /** Working connections that a better route has replaced. Closing one before its last reply would put its writes in doubt. */
+    /**
+     * Working connections that a better route has replaced. Closing one before its last reply would put its writes in
+     * doubt.
+     */
     private final List<Connection> draining = new ArrayList<>();
 
     private @Nullable ClusterId cluster;
@@ -287,7 +290,10 @@ public final class ServerLinks implements Transport {
             }
         }
 
-        /** Requests wait for one welcome timeout. The connection then stays open as the probe, so a slow handshake is not repeated. */
+        /**
+         * Requests wait for one welcome timeout. The connection then stays open as the probe, so a slow handshake is
+         * not repeated.
+         */
         private void stopWaitingForWelcome(long nowNanos) {
             if (connection != null
                     && !isWelcomed

@@ -17,11 +17,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds with one request to a shard which of its keyspaces have changed, so that an idle one needs no request of its own. For RingKV's own
- * servers and tools; not API. Not thread-safe.
+ * Finds with one request to a shard which of its keyspaces have changed, so that an idle one needs no request of its
+ * own. For RingKV's own servers and tools; not API. Not thread-safe.
  *
- * <p>Invariant: a keyspace is waited for only while the shard's last list shows it open, and not beyond the waiter's revision, and never
- * by a request that ignores it.
+ * <p>Invariant: a keyspace is waited for only while the shard's last list shows it open, and not beyond the waiter's
+ * revision, and never by a request that ignores it.
  */
 public final class IdleKeyspaces {
     /** Bounds a request, and the shard's work for it after each entry. */
@@ -48,7 +48,10 @@ public final class IdleKeyspaces {
         this.range = range;
     }
 
-    /** Completes when a keyspace may have another revision, or may be gone. It wakes an earlier waiter for the same name. */
+    /**
+     * Completes when a keyspace may have another revision, or may be gone. It wakes an earlier waiter for the same
+     * name.
+     */
     public CompletableFuture<Void> await(String name, long revision) {
         Waiter waiter = new Waiter(revision, new CompletableFuture<>());
         Waiter earlier = waiters.put(name, waiter);
@@ -77,7 +80,10 @@ public final class IdleKeyspaces {
                 .build();
     }
 
-    /** Like {@link #request}, but it waits on while only busy keyspaces change for which nobody waits. Needs feature level 7. */
+    /**
+     * Like {@link #request}, but it waits on while only busy keyspaces change for which nobody waits. Needs feature
+     * level 7.
+     */
     public KeyspaceReadOp requestIgnoringBusy() {
         ignored = List.copyOf(busy);
         return request(true).toBuilder().addAllIgnored(ignored).build();

@@ -31,8 +31,8 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * Sends the operations of keyspace.proto for one keyspace. A future fails unless the reply's code is OK. For RingKV's own
- * servers and tools; not API.
+ * Sends the operations of keyspace.proto for one keyspace. A future fails unless the reply's code is OK. For RingKV's
+ * own servers and tools; not API.
  */
 public final class KeyspaceCalls {
     /** Keeps each part on the replication stream, so that an upload does not delay the shard's other writes. */

@@ -154,8 +154,8 @@ public final class KeyspaceLives {
     }
 
     /**
-     * Whether the present keyspace may have another owner than the source of a load. That holds if the source was deleted
-     * here, or if the name has changed hands and an unrelated keyspace has users.
+     * Whether the present keyspace may have another owner than the source of a load. That holds if the source was
+     * deleted here, or if the name has changed hands and an unrelated keyspace has users.
      *
      * @param sourceIds empty if the source had another name, or does not record its {@linkplain #idsOf ids}
      */

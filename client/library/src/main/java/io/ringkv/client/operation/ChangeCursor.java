@@ -8,15 +8,17 @@ import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.Reply;
 
 /**
- * A position in the history of a shard or a keyspace, from which watches, backups, undo and snapshots read the next page of changes. For
- * RingKV's own servers and tools; not API.
+ * A position in the history of a shard or a keyspace, from which watches, backups, undo and snapshots read the next
+ * page of changes. For RingKV's own servers and tools; not API.
  *
- * <p>Invariant: the pages from successive cursors have each change exactly once and in order, however large a revision is. A page may end
- * inside a revision, and the next one then continues there and ends with that revision at the latest.
+ * <p>Invariant: the pages from successive cursors have each change exactly once and in order, however large a revision
+ * is. A page may end inside a revision, and the next one then continues there and ends with that revision at the
+ * latest.
  *
  * @param revision all changes up to it have been read
  * @param skip how many changes of the next revision have been read
- * @param sweptFrom in a keyspace, the first key that a large deletion in the next revision has yet to report; otherwise empty
+ * @param sweptFrom in a keyspace, the first key that a large deletion in the next revision has yet to report; otherwise
+ *     empty
  */
 public record ChangeCursor(long revision, int skip, ByteString sweptFrom) {
     public static ChangeCursor after(long revision) {

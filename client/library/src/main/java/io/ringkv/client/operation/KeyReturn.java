@@ -10,12 +10,14 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * The rule by which an undo or a restore brings a saved key back into a running cluster. Pure. For RingKV's own tools; not API.
+ * The rule by which an undo or a restore brings a saved key back into a running cluster. Pure. For RingKV's own tools;
+ * not API.
  *
- * <p>Invariant: a key returns with its value and the expiry that it had, or not at all. The key of a lock never returns, because it would
- * get new revisions, and its holder could neither use nor release it with its fencing token.
+ * <p>Invariant: a key returns with its value and the expiry that it had, or not at all. The key of a lock never
+ * returns, because it would get new revisions, and its holder could neither use nor release it with its fencing token.
  *
- * @param expiry what to write the key with. If that is a lease, the write fails with LEASE_ENDED once the lease has ended
+ * @param expiry what to write the key with. If that is a lease, the write fails with LEASE_ENDED once the lease has
+ *     ended
  */
 public record KeyReturn(Verdict verdict, Optional<Expiry> expiry) {
     /** Whether the key returns. */
@@ -30,7 +32,8 @@ public record KeyReturn(Verdict verdict, Optional<Expiry> expiry) {
     /**
      * Decides for a saved entry.
      *
-     * @param shardTimeMillis the time from which a TTL in shard time counts; 0 for an entry of a backup, which has the time that is left
+     * @param shardTimeMillis the time from which a TTL in shard time counts; 0 for an entry of a backup, which has the
+     *     time that is left
      * @param wallTimeMillis the present time, with which a wall-clock deadline is compared; 0 if it is unknown
      */
     public static KeyReturn of(Entry saved, long shardTimeMillis, long wallTimeMillis) {

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The operations that back off because they found no leader. Once one operation has been answered by the leader, the others need not
- * wait for the end of their backoff. Runs on the client's event loop.
+ * The operations that back off because they found no leader. Once one operation has been answered by the leader, the
+ * others need not wait for the end of their backoff. Runs on the client's event loop.
  */
 final class LeaderWaiters {
     /** During a leadership transfer the leader still answers reads, so a read does not release the writes. */
@@ -21,8 +21,9 @@ final class LeaderWaiters {
     private final Map<Key, Set<PendingOperation>> waiting = new HashMap<>();
 
     /**
-     * Adds an operation that has begun a backoff, unless that has another reason. Each is released only once. Otherwise every answer of a
-     * server whose connections keep breaking would send all of them again, past the jitter and the retry budget.
+     * Adds an operation that has begun a backoff, unless that has another reason. Each is released only once. Otherwise
+     * every answer of a server whose connections keep breaking would send all of them again, past the jitter and the
+     * retry budget.
      */
     void add(PendingOperation operation) {
         boolean foundNoLeader = operation.lastCode.family() == ErrorFamily.NOT_LEADER

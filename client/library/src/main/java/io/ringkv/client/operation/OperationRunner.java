@@ -383,7 +383,9 @@ public final class OperationRunner implements OperationAttempt.Runner {
         failWithCause(operation, code, sentence, code == cause ? reply : null);
     }
 
-    /** Fails with the faults of the shard's replicas if they matter, and otherwise with the rejection if there is one. */
+    /**
+     * Fails with the faults of the shard's replicas if they matter, and otherwise with the rejection if there is one.
+     */
     private void failWithCause(PendingOperation operation, ErrorCode code, String sentence, @Nullable Reply rejection) {
         ShardMap map = router.map();
         RingKvException failure = operation.route == null || map == null

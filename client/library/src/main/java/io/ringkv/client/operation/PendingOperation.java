@@ -239,8 +239,8 @@ public abstract class PendingOperation extends TimerWheel.Entry {
      * Whether an attempt may have taken effect in a session that has since expired. The write must then not be sent
      * again, because the shard would not recognize it as a duplicate.
      *
-     * <p>Clocks can disagree, so the session is assumed to expire after half of its idle time. This uses the wall clock, because the
-     * monotonic clock may stop while the machine is suspended.
+     * <p>Clocks can disagree, so the session is assumed to expire after half of its idle time. This uses the wall
+     * clock, because the monotonic clock may stop while the machine is suspended.
      */
     boolean isBeyondSession(RunnerSettings settings) {
         return doubtful

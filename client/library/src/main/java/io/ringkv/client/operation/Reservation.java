@@ -5,8 +5,8 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.rpc.TxnId;
 
 /**
- * A sequence number that was taken before its write exists, because it is the id of a transaction. It must be either bound
- * to that write or released. Used on the client's event loop; the accessors may be called by any thread.
+ * A sequence number that was taken before its write exists, because it is the id of a transaction. It must be either
+ * bound to that write or released. Used on the client's event loop; the accessors may be called by any thread.
  */
 public final class Reservation {
     private final SequenceAllocator sequences;

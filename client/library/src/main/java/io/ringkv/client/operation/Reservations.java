@@ -27,8 +27,8 @@ public final class Reservations {
     }
 
     /**
-     * Completes when those of the shards that may be unborn children of a split have answered. A transaction that waited
-     * for them later would hold its locks and its home's sequence window meanwhile.
+     * Completes when those of the shards that may be unborn children of a split have answered. A transaction that
+     * waited for them later would hold its locks and its home's sequence window meanwhile.
      */
     public CompletableFuture<Void> awaitChildren(List<ShardId> shards, ShardCalls calls, Duration timeout) {
         return CompletableFuture.allOf(shards.stream()

@@ -82,8 +82,8 @@ final class SequenceAllocator {
     }
 
     /**
-     * The size of a write that must wait for other large ones; otherwise 0. A transaction must not, because they may wait for its locks.
-     * The etcd port has a window for each keyspace.
+     * The size of a write that must wait for other large ones; otherwise 0. A transaction must not, because they may
+     * wait for its locks. The etcd port has a window for each keyspace.
      */
     private static int largeBytesOf(PendingOperation operation) {
         int bytes = operation.request.body().size();
@@ -96,7 +96,8 @@ final class SequenceAllocator {
 
     /**
      * Takes back the sequence number of a write whose key a split has moved, because it would hold back the session's
-     * window, and so the writes to the half that stays. A write in doubt keeps its number, which the child has inherited.
+     * window, and so the writes to the half that stays. A write in doubt keeps its number, which the child has
+     * inherited.
      */
     void withdraw(PendingOperation operation) {
         ShardSession<PendingOperation> session = operation.session;

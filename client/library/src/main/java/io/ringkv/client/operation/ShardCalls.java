@@ -18,8 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Sends protocol operations to shards, with the client's routing and retries. For RingKV's own servers and tools; not API.
- * Thread-safe.
+ * Sends protocol operations to shards, with the client's routing and retries. For RingKV's own servers and tools; not
+ * API. Thread-safe.
  */
 public interface ShardCalls {
     /** A client that has these calls. */
@@ -30,13 +30,19 @@ public interface ShardCalls {
         RingKvClient intercepted(Interceptor interceptor);
     }
 
-    /** Stands between a client and the shards, so that the lab can delay, drop or change the steps of commits, claims and snapshots. */
+    /**
+     * Stands between a client and the shards, so that the lab can delay, drop or change the steps of commits, claims
+     * and snapshots.
+     */
     interface Interceptor {
         CompletableFuture<Reply> call(
                 OperationRequest request, Function<OperationRequest, CompletableFuture<Reply>> send);
     }
 
-    /** A view of the client, without its cache, whose steps pass through the interceptor and then through any earlier one. */
+    /**
+     * A view of the client, without its cache, whose steps pass through the interceptor and then through any earlier
+     * one.
+     */
     static RingKvClient intercepted(RingKvClient client, Interceptor interceptor) {
         return ((Source) client.unwrap()).intercepted(interceptor);
     }

@@ -3,7 +3,10 @@ package io.ringkv.client.operation;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Runs asynchronous tasks one after the other, so that only one of them holds its memory at a time. Confined to one event loop. */
+/**
+ * Runs asynchronous tasks one after the other, so that only one of them holds its memory at a time. Confined to one
+ * event loop.
+ */
 public final class Turns {
     private CompletableFuture<?> last = CompletableFuture.completedFuture(true);
 

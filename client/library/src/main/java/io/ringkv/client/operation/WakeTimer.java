@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wakes operations for a retry, an outcome query or their deadline. Most operations end long before that, so it sleeps until the first
- * one may be due. Runs on the client's event loop.
+ * Wakes operations for a retry, an outcome query or their deadline. Most operations end long before that, so it sleeps
+ * until the first one may be due. Runs on the client's event loop.
  */
 final class WakeTimer {
 

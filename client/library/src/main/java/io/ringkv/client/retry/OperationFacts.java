@@ -14,7 +14,8 @@ package io.ringkv.client.retry;
  * @param budgetLeft whether the retry budget allows another retry
  * @param quorumLost whether the request needs a leader and too few voters are up to elect one, according to the shard
  *     map or the voters themselves
- * @param awaitsSplit whether the request has met a split that is not published yet, or whose child may have no leader yet
+ * @param awaitsSplit whether the request has met a split that is not published yet, or whose child may have no leader
+ *     yet
  */
 public record OperationFacts(
         boolean write,

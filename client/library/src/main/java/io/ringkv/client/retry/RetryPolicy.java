@@ -44,8 +44,8 @@ public final class RetryPolicy {
     }
 
     /**
-     * A split rejects requests although no server is struggling. So their retries come soon, and leave the budget to the
-     * requests for other keys.
+     * A split rejects requests although no server is struggling. So their retries come soon, and leave the budget to
+     * the requests for other keys.
      */
     private static Again duringSplit(OperationFacts facts, AttemptOutcome outcome, Again again) {
         return facts.awaitsSplit() && findsNoLeader(outcome)

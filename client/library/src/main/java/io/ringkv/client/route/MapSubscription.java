@@ -39,7 +39,8 @@ import org.slf4j.LoggerFactory;
  * endpoints in turn, starting from a random one, and also the addresses in the map. If the process becomes
  * unresponsive, it moves on to the next.
  *
- * <p>It refuses its first map if another endpoint belongs to a different cluster, because chance would decide which of them gets the data.
+ * <p>It refuses its first map if another endpoint belongs to a different cluster, because chance would decide which of
+ * them gets the data.
  *
  * <p>Runs on the client's event loop.
  */
@@ -111,7 +112,10 @@ public final class MapSubscription implements MapRefresher {
         loop.after(TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS), this::tick);
     }
 
-    /** A channel to the process subscribed to; empty while there is none, or it is not yet known to be of the right cluster. */
+    /**
+     * A channel to the process subscribed to; empty while there is none, or it is not yet known to be of the right
+     * cluster.
+     */
     public Optional<ManagedChannel> channel() {
         return Optional.ofNullable(watch)
                 .filter(present -> !hasChoice || router.map() != null || present.hasNoMap)

@@ -80,7 +80,10 @@ public final class ShardRoute {
         return incarnationSeen;
     }
 
-    /** Highest revision of that incarnation that this client, or one whose session it has joined, has written or seen; 0 = none. */
+    /**
+     * Highest revision of that incarnation that this client, or one whose session it has joined, has written or seen; 0
+     * = none.
+     */
     public long revisionSeen() {
         return revisionSeen;
     }

@@ -32,9 +32,8 @@ public final class Sessions<W> {
     }
 
     /**
-     * The session on a shard, which is not open at first.
-     * Transactions that have claimed their keys commit in a second session, because the writes that wait for them may have filled
-     * the window of the first.
+     * The session on a shard, which is not open at first. Transactions that have claimed their keys commit in a second
+     * session, because the writes that wait for them may have filled the window of the first.
      */
     public ShardSession<W> of(ShardId shard, int incarnation, boolean claimed) {
         int number = claimed ? -shard.value() : shard.value();

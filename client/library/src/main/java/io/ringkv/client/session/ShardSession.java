@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 public final class ShardSession<W> {
 
     /**
-     * A shard queues 2 MiB for one client by default, and refuses more. Refused writes would be sent again and again, out of order, and
-     * some would time out.
+     * A shard queues 2 MiB for one client by default, and refuses more. Refused writes would be sent again and again,
+     * out of order, and some would time out.
      */
     private static final int LARGE_BYTES_MAX = 3 << 19;
 
@@ -87,9 +87,9 @@ public final class ShardSession<W> {
     }
 
     /**
-     * The shard has seen sequence numbers of this generation that this client has not sent: the client was restored from
-     * a snapshot of its machine, or cloned. The next write opens a session under another client id. The first 8 bytes
-     * stay, because servers compare them with the id of the stream.
+     * The shard has seen sequence numbers of this generation that this client has not sent: the client was restored
+     * from a snapshot of its machine, or cloned. The next write opens a session under another client id. The first 8
+     * bytes stay, because servers compare them with the id of the stream.
      */
     public void usedElsewhere(int ofGeneration) {
         if (ofGeneration == generation) {

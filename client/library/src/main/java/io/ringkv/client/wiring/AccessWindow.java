@@ -13,8 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Lets only a few calls about users be under way at a time. Hundreds at once would each exceed the time of an attempt, and their retries
- * would then keep the managers from finishing any. Keyspaces take turns, so that one tenant's burst delays no other. Thread-safe.
+ * Lets only a few calls about users be under way at a time. Hundreds at once would each exceed the time of an attempt,
+ * and their retries would then keep the managers from finishing any. Keyspaces take turns, so that one tenant's burst
+ * delays no other. Thread-safe.
  */
 public final class AccessWindow {
     private static final int RUNNING_MAX = 16;

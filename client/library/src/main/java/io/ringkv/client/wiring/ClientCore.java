@@ -175,7 +175,10 @@ public final class ClientCore {
         return caller == null ? channel : ClientInterceptors.intercept(channel, AuthHeaders.forwarding(caller, null));
     }
 
-    /** A direct channel with the client's own credentials, which the caller shuts down; empty in a view for another caller. Any thread. */
+    /**
+     * A direct channel with the client's own credentials, which the caller shuts down; empty in a view for another
+     * caller. Any thread.
+     */
     public Optional<ManagedChannel> connect(HostPort address) {
         checkOpen();
         return caller == null ? Optional.of(connector.open(address)) : Optional.empty();

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the libraries that an application's build has chosen. An older protobuf, and some mixtures of releases of gRPC or
- * Netty, fail deep inside these libraries, with errors that do not name the cause.
+ * Checks the libraries that an application's build has chosen. An older protobuf, and some mixtures of releases of gRPC
+ * or Netty, fail deep inside these libraries, with errors that do not name the cause.
  */
 public final class LibraryVersions {
 

@@ -49,7 +49,10 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A seeded model of shards and one keyspace that change, split, and keep only the history that is pinned. Pages are tiny. Used by one thread. */
+/**
+ * A seeded model of shards and one keyspace that change, split, and keep only the history that is pinned. Pages are
+ * tiny. Used by one thread.
+ */
 public final class ChangingShards implements Shards, ShardCalls {
     public static final String KEYSPACE = "pods";
     public static final Duration TIMEOUT = Duration.ofMinutes(1);

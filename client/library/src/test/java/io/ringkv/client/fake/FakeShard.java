@@ -35,8 +35,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of a shard as "Exactly once" in docs/internals/architecture.md describes it, in its simplest form: one copy, in
- * memory. Every method under the lock of the shard.
+ * The state machine of a shard as "Exactly once" in docs/internals/architecture.md describes it, in its simplest form:
+ * one copy, in memory. Every method under the lock of the shard.
  */
 public final class FakeShard {
 

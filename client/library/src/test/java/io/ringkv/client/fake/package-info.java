@@ -1,4 +1,6 @@
-/** A cluster without Raft, storage or processes, whose servers misbehave on demand: what the client is tested against. */
+/**
+ * A cluster without Raft, storage or processes, whose servers misbehave on demand: what the client is tested against.
+ */
 @NullMarked
 package io.ringkv.client.fake;
 

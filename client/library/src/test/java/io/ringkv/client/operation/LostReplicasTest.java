@@ -22,7 +22,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LostReplicasTest {
     private final ScriptedServers servers = new ScriptedServers();
 
-    /** A read that has just begun and needs the leader, of a shard whose replicas are said to be on the servers 1, 2 and 3. */
+    /**
+     * A read that has just begun and needs the leader, of a shard whose replicas are said to be on the servers 1, 2 and
+     * 3.
+     */
     private Outcome begin(@Nullable ServerId believedLeader) {
         Outcome read = new Outcome(OperationType.OPERATION_TYPE_GET, Duration.ofMinutes(5));
         servers.begin(record(1, believedLeader, 1, 2, 3), read);

@@ -25,8 +25,8 @@ final class Connections implements AutoCloseable {
     }
 
     /**
-     * Opens additional clients until there are {@code count}, and returns when each has written and read on every shard.
-     * A client connects and opens its sessions only then, which would otherwise be measured.
+     * Opens additional clients until there are {@code count}, and returns when each has written and read on every
+     * shard. A client connects and opens its sessions only then, which would otherwise be measured.
      *
      * @param first the existing client, which {@link #close} leaves open
      * @param count total number of clients, at least 1

@@ -8,11 +8,12 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key's hash selects a set, which holds at most {@code ways} entries and evicts its least recently used one. Beyond the
- * size limit, the sets take turns to evict.
+ * A key's hash selects a set, which holds at most {@code ways} entries and evicts its least recently used one. Beyond
+ * the size limit, the sets take turns to evict.
  *
- * <p>A reader calls {@link #reserve}, reads the source, and then calls {@link #fill}. A writer changes the source and then
- * calls {@link #write}, which removes the reader's placeholder. So a reader can tell that its value may be outdated.
+ * <p>A reader calls {@link #reserve}, reads the source, and then calls {@link #fill}. A writer changes the source and
+ * then calls {@link #write}, which removes the reader's placeholder. So a reader can tell that its value may be
+ * outdated.
  *
  * <p>Thread-safe. The functions run under a lock and must be short.
  */
@@ -70,7 +71,10 @@ public final class SetAssociativeCache<V> {
     /** The most recently used entry of each set. */
     private final @Nullable Entry<V>[] sets;
 
-    /** For each set, at least the {@link #tagOf tags} of its keys. Most misses end here, without a memory access for each entry. */
+    /**
+     * For each set, at least the {@link #tagOf tags} of its keys. Most misses end here, without a memory access for
+     * each entry.
+     */
     private final int[] tags;
 
     private final Stripe[] stripes = new Stripe[LOCKS];

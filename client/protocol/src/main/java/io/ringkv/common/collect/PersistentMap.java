@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable sorted map whose changed copies share all other entries with it. A change takes logarithmic time, and two related
- * versions are compared without visiting what they share. It is an AVL tree.
+ * An immutable sorted map whose changed copies share all other entries with it. A change takes logarithmic time, and
+ * two related versions are compared without visiting what they share. It is an AVL tree.
  */
 public final class PersistentMap<K, V> extends AbstractMap<K, V> {
     private final Comparator<? super K> order;

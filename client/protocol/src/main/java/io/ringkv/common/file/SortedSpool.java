@@ -24,8 +24,8 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sorts more records than fit into memory. Records with equal keys keep their order. Sorted runs go to a temporary file that has no
- * name, so a crash leaves nothing behind; a single run needs no file.
+ * Sorts more records than fit into memory. Records with equal keys keep their order. Sorted runs go to a temporary file
+ * that has no name, so a crash leaves nothing behind; a single run needs no file.
  */
 public final class SortedSpool implements Closeable {
     /** The memory for one run, and for the buffers that merge the runs. */

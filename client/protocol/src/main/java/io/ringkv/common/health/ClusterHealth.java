@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the problems in a cluster's status. Each caller picks the kinds that matter to it and words them.
  *
- * <p>Only the leading manager has current reports. With {@link ClusterProblem#NO_MANAGER_LEADER}, shards and managers may
- * therefore seem to have problems that they do not have.
+ * <p>Only the leading manager has current reports. With {@link ClusterProblem#NO_MANAGER_LEADER}, shards and managers
+ * may therefore seem to have problems that they do not have.
  */
 public record ClusterHealth(ClusterStatus status) {
 

@@ -35,7 +35,9 @@ public final class Limits {
     /** Maximum number of entries in a page of a scan, and the default. */
     public static final int MAX_SCAN_PAGE_ENTRIES = 1000;
 
-    /** Operations at least this large, and scans, travel on a second stream, so that small ones do not wait behind them. */
+    /**
+     * Operations at least this large, and scans, travel on a second stream, so that small ones do not wait behind them.
+     */
     public static final int LARGE_OPERATION_BYTES = 64 * KIB;
 
     /** Largest encoded operation: the largest batch and its framing. */
@@ -104,7 +106,10 @@ public final class Limits {
     /** Maximum size of a transaction: the keys that it reads, and the keys and values that it writes, as encoded. */
     public static final int MAX_TXN_BYTES = 2 * MIB;
 
-    /** Longest time for which a transaction's claim keeps its keys: less than the default timeout of the writes that wait. */
+    /**
+     * Longest time for which a transaction's claim keeps its keys: less than the default timeout of the writes that
+     * wait.
+     */
     public static final long MAX_CLAIM_MILLIS = 4_000;
 
     /** Shortest time to live of a key. */
@@ -125,7 +130,10 @@ public final class Limits {
     /** The history that a shard keeps without a pin. */
     public static final long MAX_HISTORY_BYTES = 64L << 20;
 
-    /** From this many keys on, a deletion is always in the audit log, and is a bulk deletion even if its request has a limit. */
+    /**
+     * From this many keys on, a deletion is always in the audit log, and is a bulk deletion even if its request has a
+     * limit.
+     */
     public static final int LARGE_DELETION_KEYS = 100;
 
     /** Shortest time to live of a lease. */
@@ -140,7 +148,9 @@ public final class Limits {
     /** Maximum number of leases of a shard. */
     public static final int MAX_LEASES = 100_000;
 
-    /** Maximum number of watch requests that wait at one shard. From feature level 3, a client's watches share requests. */
+    /**
+     * Maximum number of watch requests that wait at one shard. From feature level 3, a client's watches share requests.
+     */
     public static final int MAX_WATCHES = 10_000;
 
     /** Maximum number of keys and prefixes in one watch request. */

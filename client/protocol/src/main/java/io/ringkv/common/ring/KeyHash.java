@@ -40,7 +40,10 @@ public final class KeyHash {
         return hash(bytes, offset, length);
     }
 
-    /** The length of the key up to the end of its hash tag; 0 if it has none. All keys that begin with these bytes have one token. */
+    /**
+     * The length of the key up to the end of its hash tag; 0 if it has none. All keys that begin with these bytes have
+     * one token.
+     */
     public static int taggedLength(byte[] key) {
         int open = indexOf(key, '{', 0, key.length);
         int close = open < 0 ? -1 : indexOf(key, '}', open + 1, key.length);

@@ -44,8 +44,8 @@ public final class Ring {
     }
 
     /**
-     * A ring of arcs whose sizes differ by one token at most, owned by the shards 1 to {@code shards} in ring order. The
-     * last arc ends with the greatest token.
+     * A ring of arcs whose sizes differ by one token at most, owned by the shards 1 to {@code shards} in ring order.
+     * The last arc ends with the greatest token.
      *
      * @throws IllegalArgumentException if {@code shards} is below 1
      */

@@ -6,8 +6,8 @@ import java.math.MathContext;
 import java.util.Objects;
 
 /**
- * An arc of the ring, {@code (start, end]}. It may wrap around past the greatest token. Equal ends mean the full circle;
- * there is no empty range.
+ * An arc of the ring, {@code (start, end]}. It may wrap around past the greatest token. Equal ends mean the full
+ * circle; there is no empty range.
  *
  * @param startExclusive the token before the first one inside
  * @param endInclusive the last token inside

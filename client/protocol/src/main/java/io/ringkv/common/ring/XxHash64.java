@@ -6,8 +6,8 @@ import java.nio.ByteOrder;
 import java.util.Objects;
 
 /**
- * XXH64, the 64-bit member of the xxHash family, after its
- * <a href="https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md">specification</a>: little-endian whatever the
+ * XXH64, the 64-bit member of the xxHash family, after its <a
+ * href="https://github.com/Cyan4973/xxHash/blob/dev/doc/xxhash_spec.md">specification</a>: little-endian whatever the
  * machine.
  */
 final class XxHash64 {

@@ -251,8 +251,8 @@ public final class ShardMap {
 
     /**
      * Merges another map. The sets of shards, servers and managers come from the map with the higher ring epoch (this
-     * one if they are equal), and each shard's record from the map in which it is newer. A shard that the newer map lacks is kept if it was
-     * split off later.
+     * one if they are equal), and each shard's record from the map in which it is newer. A shard that the newer map
+     * lacks is kept if it was split off later.
      *
      * @throws IllegalArgumentException if the other map belongs to another cluster
      */

@@ -36,7 +36,9 @@ public record ShardRecord(
         List<ReplicaRecord> replicas,
         @Nullable ServerId leaderHint) {
 
-    /** @throws IllegalArgumentException if the incarnation is below 1, an epoch is negative, or a server occurs twice */
+    /**
+     * @throws IllegalArgumentException if the incarnation is below 1, an epoch is negative, or a server occurs twice
+     */
     public ShardRecord {
         Objects.requireNonNull(id, "id");
         Objects.requireNonNull(group, "group");

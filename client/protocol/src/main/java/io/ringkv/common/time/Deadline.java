@@ -38,8 +38,8 @@ public record Deadline(long atNanos) {
     }
 
     /**
-     * Milliseconds left, rounded up, so that 0 means that the deadline has passed and waiting for this long is never too
-     * short; never negative.
+     * Milliseconds left, rounded up, so that 0 means that the deadline has passed and waiting for this long is never
+     * too short; never negative.
      */
     public long remainingMillis(NanoClock clock) {
         long nanos = remainingNanos(clock);

@@ -1,8 +1,9 @@
 package io.ringkv.common.wire;
 
 /**
- * The deadline of a key, as it is stored and sent: 0 for none, a shard time, or a wall-clock time plus 2^50. Shard time stops while a
- * shard has no leader, and wall-clock time does not. All deadlines of the first kind sort before all of the second.
+ * The deadline of a key, as it is stored and sent: 0 for none, a shard time, or a wall-clock time plus 2^50. Shard time
+ * stops while a shard has no leader, and wall-clock time does not. All deadlines of the first kind sort before all of
+ * the second.
  */
 public final class ExpiryTime {
     private static final long WALL_CLOCK = 1L << 50;
@@ -33,8 +34,8 @@ public final class ExpiryTime {
     }
 
     /**
-     * How long ago something happened, given the difference on both clocks. Shard time loses the time around elections, and a wall clock
-     * may be set back, so the larger one counts.
+     * How long ago something happened, given the difference on both clocks. Shard time loses the time around elections,
+     * and a wall clock may be set back, so the larger one counts.
      */
     public static long age(long shardMillis, long wallMillis) {
         return Math.max(0, Math.max(shardMillis, wallMillis));

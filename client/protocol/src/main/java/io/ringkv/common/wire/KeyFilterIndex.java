@@ -9,8 +9,8 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /**
- * Finds the subscribers whose filters match a key, with one hash lookup for the key and one for each prefix length in use.
- * Not thread-safe.
+ * Finds the subscribers whose filters match a key, with one hash lookup for the key and one for each prefix length in
+ * use. Not thread-safe.
  */
 public final class KeyFilterIndex<T> {
     private final Map<KeyFilter, List<T>> subscribers = new HashMap<>();

@@ -56,7 +56,10 @@ public final class KeyspaceMessages {
 
     private KeyspaceMessages() {}
 
-    /** What the shard remembers of a transaction besides its revision. It is packed into the {@code failed_index} of the reply. */
+    /**
+     * What the shard remembers of a transaction besides its revision. It is packed into the {@code failed_index} of the
+     * reply.
+     */
     public record TxnResult(boolean succeeded, boolean wrote, int deleted) {
         /** Stands for a number of deleted keys that only the history can tell. */
         public static final int UNCOUNTED = (1 << 29) - 1;

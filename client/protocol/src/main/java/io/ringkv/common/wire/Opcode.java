@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of operation types: one row for each value of {@link OperationType}, which says what the operation does. A row
- * has no defaults. Types that the protocol only reserves have no row, so a replica that finds one in its log stops.
+ * The table of operation types: one row for each value of {@link OperationType}, which says what the operation does. A
+ * row has no defaults. Types that the protocol only reserves have no row, so a replica that finds one in its log stops.
  */
 public enum Opcode {
     // Form, first feature level, sender, traffic

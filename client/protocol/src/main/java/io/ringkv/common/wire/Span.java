@@ -88,7 +88,9 @@ public record Span(ByteString start, ByteString end) {
         return new Span(isBelow(start, other.start) ? other.start : start, reachesEndOf(other) ? other.end : end);
     }
 
-    /** The keys that a scan in this direction has yet to visit at a position, which is the {@code next_start} of a page. */
+    /**
+     * The keys that a scan in this direction has yet to visit at a position, which is the {@code next_start} of a page.
+     */
     public Span rest(ByteString position, boolean reverse) {
         return reverse ? new Span(start, position) : new Span(position, end);
     }
@@ -111,8 +113,8 @@ public record Span(ByteString start, ByteString end) {
     }
 
     /**
-     * Prefixes that together have all its keys: one for each byte that can follow the common prefix, or else that prefix itself. They
-     * fit one snapshot, and are together no longer than a key, because its id contains them.
+     * Prefixes that together have all its keys: one for each byte that can follow the common prefix, or else that
+     * prefix itself. They fit one snapshot, and are together no longer than a key, because its id contains them.
      */
     public List<ByteString> coveringPrefixes() {
         ByteString common = commonPrefix();
@@ -131,8 +133,9 @@ public record Span(ByteString start, ByteString end) {
     }
 
     /**
-     * The tokens that its keys can have: a single one if all begin with the same whole hash tag, and otherwise the full circle. Equal
-     * tags in both bounds are not enough, because <code>b</code> lies between <code>a{x}</code> and <code>c{x}</code>.
+     * The tokens that its keys can have: a single one if all begin with the same whole hash tag, and otherwise the full
+     * circle. Equal tags in both bounds are not enough, because <code>b</code> lies between <code>a{x}</code> and
+     * <code>c{x}</code>.
      */
     public TokenRange tokens() {
         byte[] first = start.toByteArray();

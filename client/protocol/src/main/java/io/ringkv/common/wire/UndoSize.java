@@ -1,8 +1,14 @@
 package io.ringkv.common.wire;
 
-/** Estimates what a deletion adds to a shard's history, so that a client can tell whether it fits. It never estimates too little. */
+/**
+ * Estimates what a deletion adds to a shard's history, so that a client can tell whether it fits. It never estimates
+ * too little.
+ */
 public final class UndoSize {
-    /** Covers the revisions, the expiry or lease, and the framing of the old version and of its item in the change record. */
+    /**
+     * Covers the revisions, the expiry or lease, and the framing of the old version and of its item in the change
+     * record.
+     */
     private static final int KEY_OVERHEAD_BYTES = 96;
 
     private UndoSize() {}

@@ -8,8 +8,8 @@ import io.ringkv.common.limit.Limits;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Opens gRPC channels whose settings match those of the listeners. A channel uses TLS if its loops do. gRPC does
- * not retry, buffer or compress, because higher layers decide that.
+ * Opens gRPC channels whose settings match those of the listeners. A channel uses TLS if its loops do. gRPC does not
+ * retry, buffer or compress, because higher layers decide that.
  */
 public final class Channels {
 

@@ -8,8 +8,8 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 
 /**
- * How a client asks one member to pass its calls on to another. The method name gets a prefix, so that a release without
- * forwarding refuses the call instead of answering in the other's place.
+ * How a client asks one member to pass its calls on to another. The method name gets a prefix, so that a release
+ * without forwarding refuses the call instead of answering in the other's place.
  */
 public final class Forwarding {
     public static final String METHOD_PREFIX = "forward.";

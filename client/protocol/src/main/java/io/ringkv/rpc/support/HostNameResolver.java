@@ -22,8 +22,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves the host name of one channel with a {@link HostWatch}. Results are passed to gRPC on the channel's event loop,
- * so a call to an unknown host fails on the same thread as a call whose connection is refused.
+ * Resolves the host name of one channel with a {@link HostWatch}. Results are passed to gRPC on the channel's event
+ * loop, so a call to an unknown host fails on the same thread as a call whose connection is refused.
  */
 final class HostNameResolver extends NameResolver.Factory implements ClientInterceptor {
     /** How gRPC describes the failure of a call when the list of addresses is empty. */
@@ -41,8 +41,8 @@ final class HostNameResolver extends NameResolver.Factory implements ClientInter
     }
 
     /**
-     * Sets how the channel discards its connection and resolver. An empty list of addresses is not enough: gRPC closes the
-     * old connection late, and lets its state overwrite that of the new one.
+     * Sets how the channel discards its connection and resolver. An empty list of addresses is not enough: gRPC closes
+     * the old connection late, and lets its state overwrite that of the new one.
      */
     void whenHostMoves(Runnable action) {
         restart = action;

@@ -11,8 +11,9 @@ import io.ringkv.rpc.MirrorStep;
 /**
  * What the record of a keyspace says about mirrors and fences. For RingKV's own servers and tools; not API. Pure.
  *
- * <p>A fence is the alarm CORRUPT, in etcd and in a keyspace. In place of a member's id, it has a mark, the tag of the mirror that has
- * raised it, and the number of the attempt. The tag also names the {@linkplain Lineages epoch} that the promotion starts.
+ * <p>A fence is the alarm CORRUPT, in etcd and in a keyspace. In place of a member's id, it has a mark, the tag of the
+ * mirror that has raised it, and the number of the attempt. The tag also names the {@linkplain Lineages epoch} that the
+ * promotion starts.
  */
 public final class KeyspaceMirrors {
     /** A tag is above 0 and below this. */
@@ -74,15 +75,18 @@ public final class KeyspaceMirrors {
         return keyspace.hasMirror() ? "MIRROR" : isFenced(keyspace) ? "FENCED" : "OPEN";
     }
 
-    /** The age of the source's latest state that the mirror is known to have. It grows while the following process is silent. */
+    /**
+     * The age of the source's latest state that the mirror is known to have. It grows while the following process is
+     * silent.
+     */
     public static long lagMillis(KeyspaceMirror mirror, long wallMillis) {
         long silence = wallMillis - mirror.getBeatWallMillis();
         return mirror.getBeat().getLagMillis() + (isSilent(mirror, wallMillis) ? silence : 0);
     }
 
     /**
-     * The time up to which a mirror has all writes of its source, or -1 if that is unknown. A beat that arrives late overstates it by
-     * the leader's clock, and the clock of the process may be wrong, so the earlier of the two counts.
+     * The time up to which a mirror has all writes of its source, or -1 if that is unknown. A beat that arrives late
+     * overstates it by the leader's clock, and the clock of the process may be wrong, so the earlier of the two counts.
      */
     public static long equalWallMillis(KeyspaceMirror mirror) {
         long byLeader = mirror.getBeatWallMillis() - mirror.getBeat().getLagMillis();
@@ -91,8 +95,9 @@ public final class KeyspaceMirrors {
     }
 
     /**
-     * The time up to which the name of a keyspace is known to have been its owner's. A mirror and a fenced keyspace have their original in
-     * another cluster, where the name may have changed hands since. For any other keyspace, it is {@code Long.MAX_VALUE}.
+     * The time up to which the name of a keyspace is known to have been its owner's. A mirror and a fenced keyspace
+     * have their original in another cluster, where the name may have changed hands since. For any other keyspace, it
+     * is {@code Long.MAX_VALUE}.
      */
     public static long ownedUntilMillis(KeyspaceRecord keyspace) {
         long fenced = keyspace.getFencedWallMillis();

@@ -30,7 +30,10 @@ public final class KeyspaceRules {
     public static final String EXPOSURE_ADVICE =
             "To close the other ports, add an admin (ringkv user add NAME --role admin) and run ringkv auth enable.";
 
-    /** Larger rules are stored, sent and compared in parts. They cannot exist below feature level 6, so no earlier release meets those forms. */
+    /**
+     * Larger rules are stored, sent and compared in parts. They cannot exist below feature level 6, so no earlier
+     * release meets those forms.
+     */
     public static final int WHOLE_BYTES_MAX = 2 << 20;
 
     private static final int PIECE_BYTES = 200 << 10;
@@ -39,8 +42,8 @@ public final class KeyspaceRules {
     private KeyspaceRules() {}
 
     /**
-     * Returns the rules of one keyspace as an etcd would have them. Names and grants leave out the keyspace, and {@code enabled} says
-     * whether its etcd ports check rights.
+     * Returns the rules of one keyspace as an etcd would have them. Names and grants leave out the keyspace, and
+     * {@code enabled} says whether its etcd ports check rights.
      */
     public static AccessRules of(AccessRules cluster, String keyspace) {
         String prefix = keyspace + "/";
@@ -96,7 +99,9 @@ public final class KeyspaceRules {
         return missing;
     }
 
-    /** The users of the cluster that are bound to a keyspace or have a role with rights there, with only those facts. */
+    /**
+     * The users of the cluster that are bound to a keyspace or have a role with rights there, with only those facts.
+     */
     private static List<User> usersInto(AccessRules cluster, String keyspace) {
         Set<String> granting =
                 rolesInto(cluster, keyspace).stream().map(Role::getName).collect(Collectors.toSet());
@@ -192,8 +197,8 @@ public final class KeyspaceRules {
     }
 
     /**
-     * Divides users, roles, protections, deletions and tickets by their keyspace. Those of the cluster have the empty name. The
-     * parts have no other field.
+     * Divides users, roles, protections, deletions and tickets by their keyspace. Those of the cluster have the empty
+     * name. The parts have no other field.
      */
     public static SortedMap<String, AccessRules> parts(AccessRules rules) {
         Map<String, AccessRules.Builder> builders = new TreeMap<>();
@@ -240,7 +245,10 @@ public final class KeyspaceRules {
                 .toList();
     }
 
-    /** Divides the rules into pieces of whole {@link #parts}. That of the cluster comes last, because its users may have roles of the others. */
+    /**
+     * Divides the rules into pieces of whole {@link #parts}. That of the cluster comes last, because its users may have
+     * roles of the others.
+     */
     public static List<AccessRules> pieces(AccessRules rules) {
         List<AccessRules> pieces = new ArrayList<>();
         List<AccessRules> piece = new ArrayList<>();

@@ -5,7 +5,10 @@ import io.ringkv.rpc.ClientFrame;
 import io.ringkv.rpc.KvGrpc;
 import io.ringkv.rpc.ServerFrame;
 
-/** The stream method of the Kv service with {@link AliasingMarshaller}. It is wire-compatible with the generated one but avoids its copies. */
+/**
+ * The stream method of the Kv service with {@link AliasingMarshaller}. It is wire-compatible with the generated one but
+ * avoids its copies.
+ */
 public final class KvMethods {
 
     private static final MethodDescriptor<ClientFrame, ServerFrame> STREAM = KvGrpc.getStreamMethod().toBuilder(

@@ -5,8 +5,8 @@ import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.MirrorStep;
 
 /**
- * Lets mirrors and restores work in a cluster below feature level 7, which may have servers of release 0.6. For RingKV's own servers
- * and tools; not API. Pure.
+ * Lets mirrors and restores work in a cluster below feature level 7, which may have servers of release 0.6. For
+ * RingKV's own servers and tools; not API. Pure.
  */
 public final class LegacyKeyspaceOps {
     private LegacyKeyspaceOps() {}

@@ -10,10 +10,11 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Tells from the records of two keyspaces whether one has the writes of the other. For RingKV's own servers and tools; not API. Pure.
+ * Tells from the records of two keyspaces whether one has the writes of the other. For RingKV's own servers and tools;
+ * not API. Pure.
  *
- * <p>An id and an epoch name one sequence of writes. A promotion starts a new epoch, and a restore a new id. Both record the sequence
- * that they continue, and its last revision, as an origin. Names and addresses play no part.
+ * <p>An id and an epoch name one sequence of writes. A promotion starts a new epoch, and a restore a new id. Both
+ * record the sequence that they continue, and its last revision, as an origin. Names and addresses play no part.
  */
 public final class Lineages {
     /** Bounds the record of a keyspace. A forgotten origin only makes a mirror stop where it could have continued. */
@@ -21,7 +22,10 @@ public final class Lineages {
 
     private Lineages() {}
 
-    /** The tag of the mirror whose promotion starts the epoch, or 0, and above it the number of recoveries with data loss. */
+    /**
+     * The tag of the mirror whose promotion starts the epoch, or 0, and above it the number of recoveries with data
+     * loss.
+     */
     public static long epochOf(KeyspaceRecordOrBuilder keyspace) {
         KeyspaceMirror mirror = keyspace.hasMirror() ? keyspace.getMirror() : keyspace.getFormerMirror();
         return (long) keyspace.getRecoveries() * KeyspaceMirrors.TAG_LIMIT + mirror.getTag();
@@ -89,8 +93,8 @@ public final class Lineages {
     /**
      * Whether a later state has all writes of an earlier one.
      *
-     * @return the revision of the last of those writes, which is below {@code revision} after a restore that no write has followed;
-     *     empty if the later state lacks any
+     * @return the revision of the last of those writes, which is below {@code revision} after a restore that no write
+     *     has followed; empty if the later state lacks any
      */
     public static OptionalLong shared(
             KeyspaceLineage earlier, long revision, KeyspaceLineage later, long laterRevision) {

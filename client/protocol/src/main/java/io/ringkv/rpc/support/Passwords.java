@@ -10,8 +10,8 @@ import java.security.MessageDigest;
 import java.util.regex.Pattern;
 
 /**
- * Chooses and checks password hashes. The users of keyspaces get bcrypt, so that etcd can check their passwords too. For RingKV's own
- * servers and tools; not API. Thread-safe.
+ * Chooses and checks password hashes. The users of keyspaces get bcrypt, so that etcd can check their passwords too.
+ * For RingKV's own servers and tools; not API. Thread-safe.
  */
 public final class Passwords {
     /** The default of etcd. */
@@ -28,7 +28,10 @@ public final class Passwords {
 
     private Passwords() {}
 
-    /** Hashes the password of a keyspace's user: with bcrypt, unless the cluster's feature level or the length forbids that. Slow. */
+    /**
+     * Hashes the password of a keyspace's user: with bcrypt, unless the cluster's feature level or the length forbids
+     * that. Slow.
+     */
     public static PasswordHash hashInKeyspace(String password, int level) {
         return Feature.PORTABLE_USERS.isActive(level) && fitsBcrypt(password)
                 ? bcrypt(password)

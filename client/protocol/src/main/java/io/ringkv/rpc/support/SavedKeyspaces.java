@@ -14,10 +14,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a backup holds of a keyspace's record, and how a restore brings that back. For RingKV's own servers and tools; not API. Pure.
+ * What a backup holds of a keyspace's record, and how a restore brings that back. For RingKV's own servers and tools;
+ * not API. Pure.
  *
- * <p>Invariant: a keyspace that refused writes in the backup refuses them from the moment that it is restored, or the restore says why
- * it does not. {@code KeyspaceStateIT} compares each field of the record.
+ * <p>Invariant: a keyspace that refused writes in the backup refuses them from the moment that it is restored, or the
+ * restore says why it does not. {@code KeyspaceStateIT} compares each field of the record.
  */
 public final class SavedKeyspaces {
     private static final int NAMED_MAX = 20;
@@ -56,9 +57,9 @@ public final class SavedKeyspaces {
     }
 
     /**
-     * The part of a saved record that returns when the keyspace {@code original} is restored as {@code name}. A mirror that takes the
-     * place of its source is one no longer. The clients of a fenced keyspace or of a mirror's source do not use another name, so a
-     * keyspace that gets one takes writes too, and continues no other.
+     * The part of a saved record that returns when the keyspace {@code original} is restored as {@code name}. A mirror
+     * that takes the place of its source is one no longer. The clients of a fenced keyspace or of a mirror's source do
+     * not use another name, so a keyspace that gets one takes writes too, and continues no other.
      */
     public static SavedKeyspace returning(SavedKeyspace saved, String original, ShardMap cluster, String name) {
         SavedKeyspace.Builder returning = saved.toBuilder();
@@ -88,8 +89,8 @@ public final class SavedKeyspaces {
     }
 
     /**
-     * The fences that count for a keyspace which took writes, once a later record is known. If it has become a mirror, it has lost its
-     * fence, but its source has taken over from it. That source's epoch has the tag of the fence.
+     * The fences that count for a keyspace which took writes, once a later record is known. If it has become a mirror,
+     * it has lost its fence, but its source has taken over from it. That source's epoch has the tag of the fence.
      *
      * @param before those that counted until that record
      */
@@ -105,8 +106,8 @@ public final class SavedKeyspaces {
     }
 
     /**
-     * The record of a keyspace at a revision between two saved ones. Alarms and promotions take no revision, so it has only the alarms that
-     * lasted until the later record, and is no mirror if the revision is one of its own writes.
+     * The record of a keyspace at a revision between two saved ones. Alarms and promotions take no revision, so it has
+     * only the alarms that lasted until the later record, and is no mirror if the revision is one of its own writes.
      */
     public static SavedKeyspace between(SavedKeyspace earlier, SavedKeyspace later, long revision) {
         List<KeyspaceLineage.Origin> origins = later.getLineage().getOriginsList();
@@ -171,7 +172,8 @@ public final class SavedKeyspaces {
      *
      * @param revision of the saved keyspace
      * @param restoreRevision above all that the saved keyspace can have reached since
-     * @param tag a new one for a mirror. With its former tag, it could lift the fence of a promotion that the backup does not know of
+     * @param tag a new one for a mirror. With its former tag, it could lift the fence of a promotion that the backup
+     *     does not know of
      */
     public static KeyspaceAdminOp.Create.Builder restoring(
             SavedKeyspace saved, long revision, long restoreRevision, int tag, long wallMillis) {

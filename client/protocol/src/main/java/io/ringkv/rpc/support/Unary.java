@@ -15,8 +15,8 @@ public final class Unary {
      * Sends a call.
      *
      * @param method of an asynchronous stub that has a deadline
-     * @return completes with the reply on the event loop of the connection, or exceptionally with what {@link
-     *     FailureStatus#toException} understands
+     * @return completes with the reply on the event loop of the connection, or exceptionally with what
+     *     {@link FailureStatus#toException} understands
      */
     public static <Q, P> CompletableFuture<P> call(BiConsumer<Q, StreamObserver<P>> method, Q request) {
         CompletableFuture<P> reply = new CompletableFuture<>();

@@ -5,7 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Finds the JVM's C library. The builds of BoringSSL in Netty and Ratis need glibc, and loading one can crash a JVM on musl, as in Alpine. */
+/**
+ * Finds the JVM's C library. The builds of BoringSSL in Netty and Ratis need glibc, and loading one can crash a JVM on
+ * musl, as in Alpine.
+ */
 final class Libc {
     static final boolean IS_MUSL = isMusl(Path.of("/proc/self/maps"));
 

@@ -15,8 +15,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
 /**
- * A certificate chain with its private key. Unlike the JDK's key managers, it presents the certificate whichever CAs the
- * peer asks for, so that a wrong one is refused instead of being left out. Immutable.
+ * A certificate chain with its private key. Unlike the JDK's key managers, it presents the certificate whichever CAs
+ * the peer asks for, so that a wrong one is refused instead of being left out. Immutable.
  */
 public final class OwnCertificate extends X509ExtendedKeyManager {
     private static final String ALIAS = "own";

@@ -28,8 +28,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The content of a PEM file. Text around the blocks, and blocks of other types, are ignored, so one file may hold both a
- * key and certificates. All methods throw {@code TLS_FILE_INVALID}, whose message never contains a part of the file.
+ * The content of a PEM file. Text around the blocks, and blocks of other types, are ignored, so one file may hold both
+ * a key and certificates. All methods throw {@code TLS_FILE_INVALID}, whose message never contains a part of the file.
  */
 public final class PemFile {
     /** Several times the size of an operating system's CA bundle. */

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last valid content of CA files, certificates and their keys. They are accepted or rejected together, so they
- * may be replaced one after the other. Thread-safe.
+ * The last valid content of CA files, certificates and their keys. They are accepted or rejected together, so they may
+ * be replaced one after the other. Thread-safe.
  *
  * @param <T> what is made of the content
  */

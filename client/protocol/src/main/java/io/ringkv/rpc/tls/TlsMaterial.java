@@ -98,7 +98,10 @@ public record TlsMaterial(@Nullable OwnCertificate own, X509ExtendedTrustManager
                 grpc ? List.of("h2") : List.of("http/1.1", "h2"));
     }
 
-    /** Whether BoringSSL cannot run here, or either end may sign with Ed25519, which Netty's BoringSSL can neither do nor verify. */
+    /**
+     * Whether BoringSSL cannot run here, or either end may sign with Ed25519, which Netty's BoringSSL can neither do
+     * nor verify.
+     */
     public boolean needsJdk() {
         return Libc.IS_MUSL
                 || Stream.concat(

@@ -106,7 +106,10 @@ class ErrorCodeTest {
         }
     }
 
-    /** These four statuses never come from gRPC itself, and docs/reference/errors.md tells foreign clients to trust them. */
+    /**
+     * These four statuses never come from gRPC itself, and docs/reference/errors.md tells foreign clients to trust
+     * them.
+     */
     @ParameterizedTest
     @EnumSource(ErrorCode.class)
     void givesTrustedGrpcStatusesOnlyToWhatWasNotApplied(ErrorCode code) {

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Stored data is found by this hash. Should a test here fail, the change under test loses the data of every cluster that
- * exists: change the code, never the vectors.
+ * Stored data is found by this hash. Should a test here fail, the change under test loses the data of every cluster
+ * that exists: change the code, never the vectors.
  */
 class KeyHashTest {
 

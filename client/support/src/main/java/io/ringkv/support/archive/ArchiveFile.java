@@ -20,7 +20,10 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A file of an archive: a data file with a header, descriptions among its entries, and a checksum. See docs/internals/archive.md. */
+/**
+ * A file of an archive: a data file with a header, descriptions among its entries, and a checksum. See
+ * docs/internals/archive.md.
+ */
 final class ArchiveFile {
     static final int FORMAT = 1;
     static final String UNFINISHED = ".unfinished";

@@ -50,9 +50,10 @@ import org.jspecify.annotations.Nullable;
  * and {@link #answerDamage}. Each kind may have a thread of its own. A step may be repeated after a
  * {@link RingKvException}, but none after an {@link UncheckedIOException}.
  *
- * <p>Invariant: a point is written only when each source has a base whose last cut is not after it, and fsynced changes without a gap from that
- * base's first cut to the point. A cut is released only when the changes up to a later one are fsynced. All that a writer stores is of one history. Once
- * the cluster has left it, the writer {@link #hasDiverged}, and another one must begin a new history.
+ * <p>Invariant: a point is written only when each source has a base whose last cut is not after it, and fsynced changes
+ * without a gap from that base's first cut to the point. A cut is released only when the changes up to a later one are
+ * fsynced. All that a writer stores is of one history. Once the cluster has left it, the writer {@link #hasDiverged},
+ * and another one must begin a new history.
  */
 final class ArchiveWriter {
     private static final long SEGMENT_BYTES = 64L << 20;
@@ -96,7 +97,10 @@ final class ArchiveWriter {
     private @Nullable BaseCopy copy;
     private @Nullable KeySource lastUncopied;
 
-    /** The sources whose base was due at the cut {@link #dueCut}. They are found once for each cut, because there may be thousands. */
+    /**
+     * The sources whose base was due at the cut {@link #dueCut}. They are found once for each cut, because there may be
+     * thousands.
+     */
     private final Deque<KeySource> due = new ArrayDeque<>();
 
     /** The names of the damaged files that have been reported. */
@@ -127,7 +131,8 @@ final class ArchiveWriter {
     private volatile long publishedCut;
 
     /**
-     * @param mayContinue whether to continue at the newest point, if that is intact and the cluster can prove that it continues it
+     * @param mayContinue whether to continue at the newest point, if that is intact and the cluster can prove that it
+     *     continues it
      * @param newHistory a random number, for when it does not
      */
     ArchiveWriter(
@@ -182,7 +187,9 @@ final class ArchiveWriter {
         dropUnusableBases(last);
     }
 
-    /** The disk may be full, and a lower --keep the remedy. An old file that cannot be read must not prevent new points. */
+    /**
+     * The disk may be full, and a lower --keep the remedy. An old file that cannot be read must not prevent new points.
+     */
     private void pruneAtStart(ArchiveRecord.Point last) {
         try {
             if (last.getPartsCount() > 0) {
@@ -199,7 +206,9 @@ final class ArchiveWriter {
         }
     }
 
-    /** What the cluster must continue: the point, and the changes that were stored after it. Empty if that is not known. */
+    /**
+     * What the cluster must continue: the point, and the changes that were stored after it. Empty if that is not known.
+     */
     private List<Timelines> positionAfter(ArchiveRecord.Point point) {
         if (!Feature.TIMELINES.isActive(point.getLevel())) {
             return List.of();
@@ -235,7 +244,10 @@ final class ArchiveWriter {
                         new BaseCopy.Written(base, KeySource.of(base.getSource()), 0, 0)));
     }
 
-    /** Has the sources of a point copied again whose base or changes are missing or damaged. Returns whether there are any. */
+    /**
+     * Has the sources of a point copied again whose base or changes are missing or damaged. Returns whether there are
+     * any.
+     */
     private boolean dropUnusableBases(ArchiveRecord.Point point) {
         Inventory inventory = archive.inventory();
         RingKvException problem = inventory.problemOfParts(point);
@@ -311,7 +323,10 @@ final class ArchiveWriter {
         return cut != null && cut.number() < awaitedCut;
     }
 
-    /** Takes a cut, follows the sources that are new or had a gap from there, and returns how long it paused writes in milliseconds. */
+    /**
+     * Takes a cut, follows the sources that are new or had a gap from there, and returns how long it paused writes in
+     * milliseconds.
+     */
     long cut(Function<Shards, PinnedState> cutting) {
         int firstSegment;
         long number;
@@ -491,7 +506,9 @@ final class ArchiveWriter {
         events.point(lastPoint, time.label());
     }
 
-    /** Reports the newest point to the cluster, and deletes the points that have expired. Neither holds up the changes. */
+    /**
+     * Reports the newest point to the cluster, and deletes the points that have expired. Neither holds up the changes.
+     */
     void finishPoint() {
         Published published = unfinished.getAndSet(null);
         if (published == null) {
@@ -551,7 +568,10 @@ final class ArchiveWriter {
         return true;
     }
 
-    /** Whether the copy only renews a base or is cut off by a gap, while a source has no base. No point would be written until the copy ends. */
+    /**
+     * Whether the copy only renews a base or is cut off by a gap, while a source has no base. No point would be written
+     * until the copy ends.
+     */
     private synchronized boolean delaysPoints(BaseCopy running, OpenCut cut) {
         List<KeySource> uncopied = cut.sources()
                 .filter(source ->
@@ -562,7 +582,10 @@ final class ArchiveWriter {
                         .noneMatch(source -> running.mayServe(source, Objects.requireNonNull(feed.tagOf(source))));
     }
 
-    /** Bases come into use in the order of their numbers, because retention deletes the earlier ones that a point does not need. */
+    /**
+     * Bases come into use in the order of their numbers, because retention deletes the earlier ones that a point does
+     * not need.
+     */
     private synchronized void add(BaseCopy.Written base, boolean isAheadOfCut) {
         lastCutOfBases = Math.max(lastCutOfBases, isAheadOfCut ? begunCuts + 1 : base.lastCut());
         bases.put(base.source().keyspace(), base.withLastCut(lastCutOfBases));
@@ -603,7 +626,10 @@ final class ArchiveWriter {
                         .orElse(true);
     }
 
-    /** Whether a pin is all that keeps the changes for the next process. Below feature level 7, the history stays on for an hour. */
+    /**
+     * Whether a pin is all that keeps the changes for the next process. Below feature level 7, the history stays on for
+     * an hour.
+     */
     boolean pinsFeeds() {
         OpenCut cut = newest;
         return cut != null && cut.state().cut().pinsFeeds();

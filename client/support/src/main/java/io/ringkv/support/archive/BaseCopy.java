@@ -11,7 +11,10 @@ import java.util.Iterator;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Copies one source into a base. It always reads at the newest cut or later, so a long copy needs no old history. Not thread-safe. */
+/**
+ * Copies one source into a base. It always reads at the newest cut or later, so a long copy needs no old history. Not
+ * thread-safe.
+ */
 final class BaseCopy implements AutoCloseable {
     /** A finished base, with the numbers of the cuts between which it was read; 0 for those of an earlier process. */
     record Written(ArchiveRecord.Base description, KeySource source, long firstCut, long lastCut) {
@@ -54,7 +57,10 @@ final class BaseCopy implements AutoCloseable {
         return firstCut >= sinceCut && source.contains(other);
     }
 
-    /** Whether it has read a state that was later than the newest cut. Only a cut that begins after its end is then sure to cover it. */
+    /**
+     * Whether it has read a state that was later than the newest cut. Only a cut that begins after its end is then sure
+     * to cover it.
+     */
     boolean isAheadOfCut() {
         return isAheadOfCut;
     }

@@ -16,7 +16,9 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Reads some files of an archive in rounds of small steps, so that damage is found before a restore. Not thread-safe. */
+/**
+ * Reads some files of an archive in rounds of small steps, so that damage is found before a restore. Not thread-safe.
+ */
 final class FileCheck implements AutoCloseable {
     private static final int STEP_BYTES = 128 << 10;
 

@@ -28,11 +28,17 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a continuous backup: locks the archive, gives each step of an {@link ArchiveWriter} a thread, and decides when to take a cut. */
+/**
+ * Runs a continuous backup: locks the archive, gives each step of an {@link ArchiveWriter} a thread, and decides when
+ * to take a cut.
+ */
 public final class Follower {
     private static final long REST_MILLIS = 200;
 
-    /** While no cut succeeds, the managers are asked this often whether the client's map is still of the cluster's history. */
+    /**
+     * While no cut succeeds, the managers are asked this often whether the client's map is still of the cluster's
+     * history.
+     */
     private static final Duration MAP_CHECK_INTERVAL = Duration.ofSeconds(3);
 
     /** An early cut waits this many times as long as the last one paused writes. */
@@ -56,7 +62,10 @@ public final class Follower {
         private static final long serialVersionUID = 1;
     }
 
-    /** @param connector is asked again after a return to a cold copy, because a client keeps the newer shard map of the history that was lost */
+    /**
+     * @param connector is asked again after a return to a cold copy, because a client keeps the newer shard map of the
+     *     history that was lost
+     */
     public Follower(Supplier<Shards> connector, FollowOptions options, FollowEvents events) {
         this.connector = connector;
         this.options = options;
@@ -167,7 +176,10 @@ public final class Follower {
         }
     }
 
-    /** After a return to a copy from before a split, the client asks for shards that do not exist, and no reply shows their timelines. */
+    /**
+     * After a return to a copy from before a split, the client asks for shards that do not exist, and no reply shows
+     * their timelines.
+     */
     private boolean checkMap(Shards shards) {
         if (!hasCutFailed) {
             mapCheckNanos = System.nanoTime();
@@ -204,8 +216,8 @@ public final class Follower {
      * Takes a cut if one is due. A cut pauses all writes, so the wait for the next one grows with the last pause.
      *
      * <ul>
-     *   <li>A regular cut is due after the interval between points, but no sooner than {@link #REGULAR_PAUSE_FACTOR} times
-     *       the last pause. The interval counts as 0 while a point only waits for this cut.
+     *   <li>A regular cut is due after the interval between points, but no sooner than {@link #REGULAR_PAUSE_FACTOR}
+     *       times the last pause. The interval counts as 0 while a point only waits for this cut.
      *   <li>An early cut is due after {@link #PAUSE_FACTOR} times the last pause, if the last attempt has failed or the
      *       writer needs one: it has no cut yet, history was lost, or many changes have arrived since the last one.
      * </ul>

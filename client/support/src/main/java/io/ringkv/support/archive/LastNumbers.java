@@ -10,15 +10,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The highest numbers that an archive has given to its files, and its {@code --keep}. They stand in a hidden file, which is not copied.
+ * The highest numbers that an archive has given to its files, and its {@code --keep}. They stand in a hidden file,
+ * which is not copied.
  *
- * <p>Invariant: an archive that has lost files never gives their numbers to new ones. A copy that still has the old files would mix them up.
+ * <p>Invariant: an archive that has lost files never gives their numbers to new ones. A copy that still has the old
+ * files would mix them up.
  */
 record LastNumbers(int point, int segment, int base, long keepMillis) {
     private static final String FILE = ".last";
     private static final Pattern TEXT = Pattern.compile("([0-9]{1,9}) ([0-9]{1,9}) ([0-9]{1,9}) ([0-9]{1,18})\n");
 
-    /** All are 0 if the file is absent or damaged, as in an archive of release 0.5 or one that was fetched from a copy. */
+    /**
+     * All are 0 if the file is absent or damaged, as in an archive of release 0.5 or one that was fetched from a copy.
+     */
     static LastNumbers of(Archive archive) {
         Path file = archive.directory.resolve(FILE);
         try {

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 /**
  * Tells a cluster that is restored to a point which keyspaces were deleted after it. Pure.
  *
- * <p>Invariant: a certificate that the point refuses stays refused. If the archive knows that a name has changed hands since, the certificates
- * of its other owners open neither the restored keyspace nor one that is created later.
+ * <p>Invariant: a certificate that the point refuses stays refused. If the archive knows that a name has changed hands
+ * since, the certificates of its other owners open neither the restored keyspace nor one that is created later.
  */
 final class LaterDeletions {
     private LaterDeletions() {}
@@ -46,7 +46,8 @@ final class LaterDeletions {
     }
 
     /**
-     * Takes only ids and times from the later lives of a name, because what those accept is meant for the later keyspace.
+     * Takes only ids and times from the later lives of a name, because what those accept is meant for the later
+     * keyspace.
      *
      * @param restored the ids of the keyspace at the point, if there is one
      * @param remaining those of the keyspace at the later point

@@ -87,7 +87,10 @@ final class OpenCut {
         return changeBytes;
     }
 
-    /** Leases have no history, so they are read at once. There may be millions, so they wait on disk, in the order and form of a point's file. */
+    /**
+     * Leases have no history, so they are read at once. There may be millions, so they wait on disk, in the order and
+     * form of a point's file.
+     */
     static SortedSpool saveLeases(PinnedState state, SortedSpool.Disk disk, Set<KeySource> deleted) {
         SortedSpool spool = new SortedSpool(disk, LEASE_MEMORY_BYTES);
         try {

@@ -35,14 +35,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Says which state of an archive to restore.
  *
- * @param at takes the last point that is not after this time; null for the newest. With a revision, it only selects the history
+ * @param at takes the last point that is not after this time; null for the newest. With a revision, it only selects the
+ *     history
  * @param keyspace the only one to read; empty for the whole cluster
  * @param revision of that keyspace, in place of the time; 0 for none
  */
 public record PointChoice(@Nullable Instant at, String keyspace, long revision) {
     private static final String AGO = "ago";
 
-    /** Parses a time of RFC 3339, which must have a zone because machines differ in theirs, or one such as {@code 10m ago}. */
+    /**
+     * Parses a time of RFC 3339, which must have a zone because machines differ in theirs, or one such as {@code 10m
+     * ago}.
+     */
     public static Instant parseTime(String text, InstantSource clock) {
         String time = text.strip();
         try {
@@ -108,8 +112,8 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
     }
 
     /**
-     * The point with exactly this label, or else the last that is shortly before the time by both of its clocks. A point whose time is unknown is
-     * chosen if it may be the one, and is then refused. Pure.
+     * The point with exactly this label, or else the last that is shortly before the time by both of its clocks. A
+     * point whose time is unknown is chosen if it may be the one, and is then refused. Pure.
      */
     int byTime(List<Archive.Listed> points) {
         Instant wanted = at;
@@ -171,7 +175,9 @@ public record PointChoice(@Nullable Instant at, String keyspace, long revision) 
                         .build();
     }
 
-    /** A sequence of revisions. They repeat after a return to a cold copy, and when a mirror has copied another source. */
+    /**
+     * A sequence of revisions. They repeat after a return to a cold copy, and when a mirror has copied another source.
+     */
     private record Sequence(long history, long keyspaceId) {}
 
     /** @param lastSegment no later one has a change that continues the point and is not after the next point */

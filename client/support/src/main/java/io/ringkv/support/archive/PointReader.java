@@ -46,8 +46,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Presents a point of an archive as a backup. A key's last change up to the point wins; without one, its record in the base does. Only the sorted
- * changes take temporary space.
+ * Presents a point of an archive as a backup. A key's last change up to the point wins; without one, its record in the
+ * base does. Only the sorted changes take temporary space.
  *
  * <p>Invariant: it gives exactly the state at the point's cut, or fails in {@link #check}, whichever files are missing.
  */
@@ -411,7 +411,9 @@ final class PointReader implements BackupContent {
             return this;
         }
 
-        /** Native keys with a lease are left out only after the changes were applied, or an older value would return. */
+        /**
+         * Native keys with a lease are left out only after the changes were applied, or an older value would return.
+         */
         private boolean isRestored(Entry record) {
             return !source.isNative() || record.getLease().isEmpty();
         }

@@ -17,10 +17,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Deletes the points that are older than {@code --keep}, and the files that only they need. One thread at a time may prune.
+ * Deletes the points that are older than {@code --keep}, and the files that only they need. One thread at a time may
+ * prune.
  *
- * <p>Invariant: it deletes only what precedes an intact point that is older than {@code --keep} by the shard times and by one wall clock. Shard time
- * never jumps, so no clock can expire a point by itself.
+ * <p>Invariant: it deletes only what precedes an intact point that is older than {@code --keep} by the shard times and
+ * by one wall clock. Shard time never jumps, so no clock can expire a point by itself.
  */
 public final class Retention {
     private final Archive archive;
@@ -85,8 +86,9 @@ public final class Retention {
     }
 
     /**
-     * Deletes what an earlier writer has left and no point needs: its unfinished files, and the bases that it had not yet used. They
-     * are copied again, and would fill the disk if that failed again and again. Returns whether it has deleted a numbered file.
+     * Deletes what an earlier writer has left and no point needs: its unfinished files, and the bases that it had not
+     * yet used. They are copied again, and would fill the disk if that failed again and again. Returns whether it has
+     * deleted a numbered file.
      *
      * @param lastPoint the highest number that a point has had
      */
@@ -161,8 +163,8 @@ public final class Retention {
     }
 
     /**
-     * Selects the files of a copy that retention has deleted here. A file that is merely missing here is not among them. There are none while the
-     * copy lacks a file of the oldest point here.
+     * Selects the files of a copy that retention has deleted here. A file that is merely missing here is not among
+     * them. There are none while the copy lacks a file of the oldest point here.
      *
      * @param copy the names of all its files, such as {@code points/000000001.point}
      */

@@ -24,8 +24,8 @@ import java.util.TreeMap;
  * crc32c  4 bytes  of all bytes before
  * </pre>
  *
- * <p>Rules above {@link KeyspaceRules#WHOLE_BYTES_MAX} have format 2, to which changes are appended. Its header is followed by records
- * of a length (4 bytes), a message AccessDelta and the crc32c of both. The first has all rules.
+ * <p>Rules above {@link KeyspaceRules#WHOLE_BYTES_MAX} have format 2, to which changes are appended. Its header is
+ * followed by records of a length (4 bytes), a message AccessDelta and the crc32c of both. The first has all rules.
  */
 public final class AccessRulesFile {
     /** Its name in the data directory. */

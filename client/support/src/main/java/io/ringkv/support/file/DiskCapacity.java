@@ -8,8 +8,8 @@ public final class DiskCapacity {
     private DiskCapacity() {}
 
     /**
-     * The used and the usable bytes together, as in the percentage of {@code df}; 0 if the directory cannot be examined. Reserved blocks would
-     * otherwise count as used.
+     * The used and the usable bytes together, as in the percentage of {@code df}; 0 if the directory cannot be
+     * examined. Reserved blocks would otherwise count as used.
      */
     public static long of(Path directory) {
         File disk = directory.toFile();
@@ -17,8 +17,8 @@ public final class DiskCapacity {
     }
 
     /**
-     * The bytes that this process can still write; 0 if the directory cannot be examined. A {@code FileStore} would need the mount point,
-     * which a chroot may hide.
+     * The bytes that this process can still write; 0 if the directory cannot be examined. A {@code FileStore} would
+     * need the mount point, which a chroot may hide.
      */
     public static long usableBytes(Path directory) {
         return directory.toFile().getUsableSpace();

@@ -25,7 +25,10 @@ public final class KeyspaceRanking {
             ? each.getMirror().getBeat().getLagMillis() - each.getMirror().getBeatWallMillis()
             : Long.MIN_VALUE);
 
-    /** The greatest by each order are reported: the largest, the busiest, the most lagging, the fullest, and those that are not open. */
+    /**
+     * The greatest by each order are reported: the largest, the busiest, the most lagging, the fullest, and those that
+     * are not open.
+     */
     private static final List<Comparator<KeyspaceRecord>> ORDERS = List.of(
             BY_SIZE,
             BY_WRITES,

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Reads a cluster's status as nodes: a server and the manager at its client address fail together, and go by the server's
- * label. Pure and immutable.
+ * Reads a cluster's status as nodes: a server and the manager at its client address fail together, and go by the
+ * server's label. Pure and immutable.
  */
 public final class Nodes {
     private static final int NAMED_MAX = 8;
@@ -73,8 +73,8 @@ public final class Nodes {
     }
 
     /**
-     * Whether the cluster has nodes. All its servers are then called nodes, because one whose manager has been replaced looks
-     * like a separate server.
+     * Whether the cluster has nodes. All its servers are then called nodes, because one whose manager has been replaced
+     * looks like a separate server.
      */
     public boolean exist() {
         return exist;
@@ -130,7 +130,10 @@ public final class Nodes {
                 .isPresent();
     }
 
-    /** Like {@link ClusterHealth#shards}, without the shards that lack only the replicas of nodes that are out of service. */
+    /**
+     * Like {@link ClusterHealth#shards}, without the shards that lack only the replicas of nodes that are out of
+     * service.
+     */
     public List<String> otherShards(ShardProblem... problems) {
         Set<String> explained = status.getShardsList().stream()
                 .filter(this::lacksOnlyNodes)
@@ -153,7 +156,10 @@ public final class Nodes {
                 .count();
     }
 
-    /** One sentence about all nodes that are out of service, and what the cluster lacks without them; empty if there is none. */
+    /**
+     * One sentence about all nodes that are out of service, and what the cluster lacks without them; empty if there is
+     * none.
+     */
     public Optional<String> absence() {
         Map<String, List<String>> byState = new TreeMap<>();
         servers.stream()
@@ -190,8 +196,8 @@ public final class Nodes {
     }
 
     /**
-     * What would stop with each server that is not removed, and with each separate manager that answers. It is empty without a
-     * manager leader, because only that has current reports.
+     * What would stop with each server that is not removed, and with each separate manager that answers. It is empty
+     * without a manager leader, because only that has current reports.
      */
     public List<Outage> outages() {
         if (!status.getComplete()) {

@@ -42,7 +42,8 @@ import java.util.function.Function;
 
 /**
  * Sends stale reads to chosen replicas. Unlike the client it never retries and never turns to another replica, so each
- * answer is the state of the server that was asked. It needs no manager. Thread-safe; futures complete on an event loop.
+ * answer is the state of the server that was asked. It needs no manager. Thread-safe; futures complete on an event
+ * loop.
  */
 public final class ReplicaReader {
 

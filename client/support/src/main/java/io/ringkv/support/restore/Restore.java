@@ -55,8 +55,8 @@ import java.util.function.BiFunction;
  * <p>Invariant: no shard is open unless all shards were found to hold exactly the backup. So a run that finds an open
  * shard only has to open the others, and any other run starts from the beginning, which is safe because LOAD is.
  *
- * <p>From feature level 5, the replicas build tables outside the log, and a LOAD only installs them. Otherwise, and if a replica cannot
- * do that, LOADs carry the records.
+ * <p>From feature level 5, the replicas build tables outside the log, and a LOAD only installs them. Otherwise, and if
+ * a replica cannot do that, LOADs carry the records.
  */
 public final class Restore {
     /**
@@ -83,7 +83,10 @@ public final class Restore {
     /** How long an attempt waits for a replica that is starting or down. */
     private static final Duration REPLICA_WAIT = Duration.ofSeconds(20);
 
-    /** How many files, including those of earlier backups in the chain, are merged into one key order. A chunk of each is in memory. */
+    /**
+     * How many files, including those of earlier backups in the chain, are merged into one key order. A chunk of each
+     * is in memory.
+     */
     private static final int MERGED_FILES_MAX = 32;
 
     private final Backup backup;
@@ -124,7 +127,9 @@ public final class Restore {
         return closed.contains(true);
     }
 
-    /** Whether a shard still waits for a backup. Asks the shards, because a status shows one that is starting as open. */
+    /**
+     * Whether a shard still waits for a backup. Asks the shards, because a status shows one that is starting as open.
+     */
     public static boolean isPending(Shards shards, Duration timeout) {
         return closed(shards, Cut.completeMap(shards), timeout).contains(true);
     }

@@ -58,7 +58,9 @@ public final class UserCopy {
         this(client, target, warnings, 0);
     }
 
-    /** Unless the ticket is 0, its changes fail with {@code CONDITION_FAILED} if the keyspace does not have that ticket. */
+    /**
+     * Unless the ticket is 0, its changes fail with {@code CONDITION_FAILED} if the keyspace does not have that ticket.
+     */
     public UserCopy(RingKvClient client, KeyspaceCalls target, Consumer<String> warnings, long ticket) {
         this.ticket = ticket;
         this.shards = Shards.of(client);
@@ -77,7 +79,9 @@ public final class UserCopy {
         }
     }
 
-    /** Names how the users, roles and protection of the restored keyspace differ from those of its source in a backup. */
+    /**
+     * Names how the users, roles and protection of the restored keyspace differ from those of its source in a backup.
+     */
     public List<String> missing(AccessRules saved, String source) {
         try {
             return KeyspaceRules.missing(saved, source, cluster.read(keyspace), keyspace);
@@ -95,8 +99,8 @@ public final class UserCopy {
     }
 
     /**
-     * Like {@link #prepare}, but nothing of the former users remains, not even their protection.
-     * A source that has a protection of its own is installed in one change.
+     * Like {@link #prepare}, but nothing of the former users remains, not even their protection. A source that has a
+     * protection of its own is installed in one change.
      */
     public Runnable prepareReplacement(AccessRules users) {
         if (users.getEnabled() && KeyspaceRules.hasRoot(users)) {
@@ -111,8 +115,8 @@ public final class UserCopy {
     }
 
     /**
-     * Like {@link #prepareReplacement} for a mirror whose keys give way to another tenant's. One change also ends the certificates
-     * of the former tenant, and the rights that the cluster's users have in the keyspace.
+     * Like {@link #prepareReplacement} for a mirror whose keys give way to another tenant's. One change also ends the
+     * certificates of the former tenant, and the rights that the cluster's users have in the keyspace.
      *
      * @param ids a new one for this end, and then those of the mirror
      */

@@ -43,7 +43,8 @@ public record ByteSize(long bytes) implements Comparable<ByteSize> {
     }
 
     /**
-     * Reads a number with its unit, rounded down to whole bytes. {@code MB} and {@code M} are refused: people disagree about what they mean.
+     * Reads a number with its unit, rounded down to whole bytes. {@code MB} and {@code M} are refused: people disagree
+     * about what they mean.
      *
      * @throws IllegalArgumentException if the text has another form or the size does not fit 63 bits
      */

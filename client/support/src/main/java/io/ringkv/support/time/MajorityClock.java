@@ -12,16 +12,21 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The time of day that most servers agree on, for wall-clock deadlines. It is this machine's time, unless the other clocks outvote it. Thread-safe.
+ * The time of day that most servers agree on, for wall-clock deadlines. It is this machine's time, unless the other
+ * clocks outvote it. Thread-safe.
  *
- * <p>Invariant: while the clocks of a minority are wrong, {@link #agreedMillis} is right or empty. A peer's last reading
- * advances with the monotonic clock, so a jump of this machine's clock is outvoted at once, also by a peer that has stopped since.
+ * <p>Invariant: while the clocks of a minority are wrong, {@link #agreedMillis} is right or empty. A peer's last
+ * reading advances with the monotonic clock, so a jump of this machine's clock is outvoted at once, also by a peer that
+ * has stopped since.
  */
 public final class MajorityClock implements InstantSource {
     /** Covers the error of a reading, which is half its round trip. */
     public static final long TOLERANCE_MILLIS = 1_000;
 
-    /** Two halves of the clocks may differ by this much, so that a slight drift does not stop expiry while a node is away. */
+    /**
+     * Two halves of the clocks may differ by this much, so that a slight drift does not stop expiry while a node is
+     * away.
+     */
     private static final long TIE_MILLIS_MAX = 5_000;
 
     private final InstantSource own;

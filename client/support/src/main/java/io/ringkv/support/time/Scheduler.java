@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The timer of a process, and its pool for work that may block. Thread-safe.
  *
- * <p>Invariant: a task that blocks delays only the later tasks of its own {@link Lane}. The timer runs nothing that blocks, and a
- * lane occupies one thread of the pool at a time.
+ * <p>Invariant: a task that blocks delays only the later tasks of its own {@link Lane}. The timer runs nothing that
+ * blocks, and a lane occupies one thread of the pool at a time.
  */
 public final class Scheduler implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
@@ -80,7 +80,9 @@ public final class Scheduler implements AutoCloseable {
         pool.shutdown();
     }
 
-    /** Runs tasks one after the other, as a thread of their own would. Its users bound the number of tasks that wait. */
+    /**
+     * Runs tasks one after the other, as a thread of their own would. Its users bound the number of tasks that wait.
+     */
     public final class Lane implements Executor, AutoCloseable {
         private final Executor inOrder = MoreExecutors.newSequentialExecutor(Scheduler.this::toPool);
         private volatile boolean isStopped;
@@ -138,7 +140,10 @@ public final class Scheduler implements AutoCloseable {
             return isStopped;
         }
 
-        /** Stops, interrupts the running task and drops those that wait. Not for tasks that write Raft's files, which an interrupt closes. */
+        /**
+         * Stops, interrupts the running task and drops those that wait. Not for tasks that write Raft's files, which an
+         * interrupt closes.
+         */
         public synchronized void interrupt() {
             stop();
             isInterrupted = true;
@@ -169,11 +174,12 @@ public final class Scheduler implements AutoCloseable {
     }
 
     /**
-     * Runs one task in its lane when that task has work. Code that creates work first publishes it and then calls {@link #within}. A task
-     * that leaves work for later calls that method itself.
+     * Runs one task in its lane when that task has work. Code that creates work first publishes it and then calls
+     * {@link #within}. A task that leaves work for later calls that method itself.
      *
-     * <p>Invariant: no wake-up is missed. Each call of {@code within} is followed by a run that begins after the call, even if the task
-     * is running at that moment. One run serves all calls before it, and a run that fails is repeated within a second.
+     * <p>Invariant: no wake-up is missed. Each call of {@code within} is followed by a run that begins after the call,
+     * even if the task is running at that moment. One run serves all calls before it, and a run that fails is repeated
+     * within a second.
      */
     public final class Alarm {
         private final Lane lane;
@@ -194,7 +200,10 @@ public final class Scheduler implements AutoCloseable {
             this.pauseMillis = pauseMillis;
         }
 
-        /** Has the task run after this time at the latest, or as soon as its lane is free then. Cheap enough to call for each request. */
+        /**
+         * Has the task run after this time at the latest, or as soon as its lane is free then. Cheap enough to call for
+         * each request.
+         */
         public void within(long millis) {
             if (millis < dueWithinMillis) {
                 synchronized (this) {

@@ -3,8 +3,8 @@ package io.ringkv.support.time;
 import java.util.OptionalLong;
 
 /**
- * Estimates how long a transfer will still take, from its rate in the last quarter to half of its time so far. The first seconds are several
- * times slower, because the JIT compilers and the connections are starting. Not thread-safe.
+ * Estimates how long a transfer will still take, from its rate in the last quarter to half of its time so far. The
+ * first seconds are several times slower, because the JIT compilers and the connections are starting. Not thread-safe.
  */
 public final class TimeLeft {
     private static final long WARM_UP_NANOS = 5_000_000_000L;

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Compiles deliberate bugs into copies of the archive's sources. The simulation of {@link ArchiveTest} must catch each in its first seeds. */
+/**
+ * Compiles deliberate bugs into copies of the archive's sources. The simulation of {@link ArchiveTest} must catch each
+ * in its first seeds.
+ */
 @Tag("soak")
 final class ArchiveMutantsTest {
     private static final int SEEDS = 8;

@@ -33,7 +33,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the steps of an {@link ArchiveWriter} beside writes and faults in a seeded order, and remembers the state at each cut. */
+/**
+ * Runs the steps of an {@link ArchiveWriter} beside writes and faults in a seeded order, and remembers the state at
+ * each cut.
+ */
 final class ArchiveSimulation implements FollowEvents {
     /** With a step of 20 minutes, a run renews its bases and prunes. */
     static final Duration KEEP = Duration.ofDays(3);
@@ -195,7 +198,10 @@ final class ArchiveSimulation implements FollowEvents {
         }
     }
 
-    /** Changes keys, takes a cut, stores its changes, and lets the bases advance by some entries. Returns whether the cut became a point. */
+    /**
+     * Changes keys, takes a cut, stores its changes, and lets the bases advance by some entries. Returns whether the
+     * cut became a point.
+     */
     boolean cutAndCopy(int entries) {
         advance(Duration.ofSeconds(1));
         cluster.write();

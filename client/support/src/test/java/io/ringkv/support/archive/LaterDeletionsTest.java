@@ -11,8 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * The keyspace shop has an id at the point and at the later point, or 0 if it is absent. A life is its ids and its time, with + if its
- * certificates are accepted, k if its users were kept, and ! if all later certificates are refused.
+ * The keyspace shop has an id at the point and at the later point, or 0 if it is absent. A life is its ids and its
+ * time, with + if its certificates are accepted, k if its users were kept, and ! if all later certificates are refused.
  */
 final class LaterDeletionsTest {
     @ParameterizedTest

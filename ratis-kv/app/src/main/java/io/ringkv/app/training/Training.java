@@ -21,8 +21,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Takes a node through what it meets after a restart, so that its JVM records the profiles of that work: it catches up under load, follows, and
- * then leads. That node is a process of its own. Its two peers and the load run in this JVM, where they do not distort the profiles.
+ * Takes a node through what it meets after a restart, so that its JVM records the profiles of that work: it catches up
+ * under load, follows, and then leads. That node is a process of its own. Its two peers and the load run in this JVM,
+ * where they do not distort the profiles.
  *
  * <p>The amount of work is fixed, and not the time, so that a busy machine gets the same profiles.
  */
@@ -47,7 +48,10 @@ public final class Training {
         }
     }
 
-    /** Arguments: a directory for temporary data, the file for the recording, and the command that starts a JVM with a node's options. */
+    /**
+     * Arguments: a directory for temporary data, the file for the recording, and the command that starts a JVM with a
+     * node's options.
+     */
     public static void main(String[] args) {
         // A node that is killed writes no recording, so the launcher cannot mistake a part of one for the whole.
         Runtime.getRuntime().addShutdownHook(new Thread(Training::killChildren));

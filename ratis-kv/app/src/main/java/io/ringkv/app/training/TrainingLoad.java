@@ -31,8 +31,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The usual calls, on the native port and the etcd port. Each round sends them alone and in bursts, because the compiler leaves out the branches
- * that the profiles never took. Used by one thread.
+ * The usual calls, on the native port and the etcd port. Each round sends them alone and in bursts, because the
+ * compiler leaves out the branches that the profiles never took. Used by one thread.
  */
 final class TrainingLoad implements AutoCloseable {
     private static final int KEYS = 10_000;

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** An object from Kubernetes, or a part of one. A field that is required and missing is an {@link IOException}, and never a default. */
+/**
+ * An object from Kubernetes, or a part of one. A field that is required and missing is an {@link IOException}, and
+ * never a default.
+ */
 final class KubernetesObject {
     private static final int DEPTH_MAX = 64;
 

@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the StatefulSet and its pods. It throws an {@link IOException} with the reason whenever it cannot tell their state. */
+/**
+ * Reads the StatefulSet and its pods. It throws an {@link IOException} with the reason whenever it cannot tell their
+ * state.
+ */
 final class NodeSetReader {
     private final Kubernetes kubernetes;
     private final String name;

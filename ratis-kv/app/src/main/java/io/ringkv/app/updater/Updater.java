@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the cluster's state, and carries out the step that {@link UpdatePlan} chooses. It keeps nothing between two steps. */
+/**
+ * Reads the cluster's state, and carries out the step that {@link UpdatePlan} chooses. It keeps nothing between two
+ * steps.
+ */
 final class Updater {
     private final Kubernetes kubernetes;
     private final NodeSetReader reader;

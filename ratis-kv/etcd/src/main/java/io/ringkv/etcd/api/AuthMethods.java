@@ -52,8 +52,8 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * etcd's Auth service. It decides by the managers' rules, because this server's copy may lag, and answers a change once this server
- * enforces it.
+ * etcd's Auth service. It decides by the managers' rules, because this server's copy may lag, and answers a change once
+ * this server enforces it.
  */
 final class AuthMethods {
     private static final Duration TIMEOUT = Duration.ofSeconds(7);
@@ -222,7 +222,10 @@ final class AuthMethods {
                         }));
     }
 
-    /** As in etcd, {@code no_password} overrides a password. A user that is added with neither gets a random one, which root can replace. */
+    /**
+     * As in etcd, {@code no_password} overrides a password. A user that is added with neither gets a random one, which
+     * root can replace.
+     */
     private static CompletableFuture<AuthEnableResponse> addUser(EtcdCall call, AddedUser request) {
         if (request.getOptions().getNoPassword()) {
             return change(call, users -> users.addUser(request.getName(), null));

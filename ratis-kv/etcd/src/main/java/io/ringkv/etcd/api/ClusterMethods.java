@@ -37,7 +37,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Presents the servers that have a call's port as the members of an etcd cluster. It also answers while no manager does. */
+/**
+ * Presents the servers that have a call's port as the members of an etcd cluster. It also answers while no manager
+ * does.
+ */
 public final class ClusterMethods {
 
     private static final long STATUS_MILLIS = 1_000;
@@ -171,7 +174,10 @@ public final class ClusterMethods {
         return new KeyspaceAlarms(keyspace, known, self.get().getServer().getServerId(), metrics);
     }
 
-    /** Finds the alarms with a linearizable read. A health check must not wait for the manager, so it takes the last status. */
+    /**
+     * Finds the alarms with a linearizable read. A health check must not wait for the manager, so it takes the last
+     * status.
+     */
     public CompletableFuture<List<AlarmType>> alarms(EtcdConnection.Port port, RemoteKeyspace keyspace) {
         var unused = refreshed();
         return orAbsent(port, describe(keyspace::read)).thenApply(found -> {

@@ -38,8 +38,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * etcd's Lock and Election services, for one name. They follow the recipe that etcd's clients run by themselves, so both kinds of
- * users exclude each other: each creates the key {@code NAME/LEASE}, and the key with the lowest create revision holds the lock.
+ * etcd's Lock and Election services, for one name. They follow the recipe that etcd's clients run by themselves, so
+ * both kinds of users exclude each other: each creates the key {@code NAME/LEASE}, and the key with the lowest create
+ * revision holds the lock.
  */
 final class EtcdLock {
     private static final LeaseGrantRequest DEFAULT_LEASE =
@@ -50,8 +51,8 @@ final class EtcdLock {
     private final KeySpan keys;
 
     /**
-     * Whether a failed call may delete its key. False if the key existed before and is first in the queue, because an earlier call
-     * with the same lease may hold the lock through it.
+     * Whether a failed call may delete its key. False if the key existed before and is first in the queue, because an
+     * earlier call with the same lease may hold the lock through it.
      */
     private boolean mayWithdraw;
 
@@ -175,8 +176,8 @@ final class EtcdLock {
     }
 
     /**
-     * Puts the caller's key into the queue, and waits until it is first. If the key exists, it is put again: that keeps its place and
-     * changes its mod revision, so an earlier call that ends late can no longer delete it.
+     * Puts the caller's key into the queue, and waits until it is first. If the key exists, it is put again: that keeps
+     * its place and changes its mod revision, so an earlier call that ends late can no longer delete it.
      */
     private CompletableFuture<ElectionReply> join(long lease, ByteString value) {
         Mandate absent = Mandate.newBuilder()
@@ -234,8 +235,8 @@ final class EtcdLock {
     }
 
     /**
-     * Repeats an attempt every second while it fails temporarily, as during an election. Giving up could leave a key behind, which
-     * would block the queue until its lease ends.
+     * Repeats an attempt every second while it fails temporarily, as during an election. Giving up could leave a key
+     * behind, which would block the queue until its lease ends.
      */
     private <T> CompletableFuture<T> retrying(Supplier<CompletableFuture<T>> attempt, BooleanSupplier isWanted) {
         return attempt.get()
@@ -250,7 +251,10 @@ final class EtcdLock {
         return over;
     }
 
-    /** Builds the request for the oldest or newest key of the queue that was created up to a revision; 0 for any revision. */
+    /**
+     * Builds the request for the oldest or newest key of the queue that was created up to a revision; 0 for any
+     * revision.
+     */
     private RangeRequest first(SortOrder order, long createdUpTo) {
         return RangeRequest.newBuilder()
                 .setKey(keys.getStart())
@@ -262,7 +266,10 @@ final class EtcdLock {
                 .build();
     }
 
-    /** Completes when the queue has no older key. It watches only the key just ahead, so that a release wakes one waiter. */
+    /**
+     * Completes when the queue has no older key. It watches only the key just ahead, so that a release wakes one
+     * waiter.
+     */
     private CompletableFuture<Boolean> awaitTurn(long createRevision) {
         return read(first(SortOrder.DESCEND, createRevision - 1)).thenCompose(ahead -> {
             if (ahead.getKvsCount() == 0) {
@@ -283,7 +290,9 @@ final class EtcdLock {
                 });
     }
 
-    /** Announces the leader that a read has found, or else the first to come, and its proclamations until it has gone. */
+    /**
+     * Announces the leader that a read has found, or else the first to come, and its proclamations until it has gone.
+     */
     private CompletableFuture<Boolean> observeTerm(RangeResponse first) {
         ByteString[] leader = {
             first.getKvsCount() == 0 ? ByteString.EMPTY : first.getKvs(0).getKey()
@@ -307,7 +316,9 @@ final class EtcdLock {
                 .build());
     }
 
-    /** Follows the key that a read has found, or else all keys, until a change passes the test or the history is gone. */
+    /**
+     * Follows the key that a read has found, or else all keys, until a change passes the test or the history is gone.
+     */
     private CompletableFuture<Boolean> follow(RangeResponse found, Predicate<Entry> isLast) {
         CompletableFuture<Boolean> done = new CompletableFuture<>();
         KeySpan span = found.getKvsCount() == 0

@@ -9,8 +9,8 @@ import io.ringkv.etcd.call.EtcdError;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * gRPC's health service, whose messages have the wire format of two wrapper types. As in etcd, it says that the process serves, also
- * without a quorum. While the server starts or stops, only the service {@code liveness} does.
+ * gRPC's health service, whose messages have the wire format of two wrapper types. As in etcd, it says that the process
+ * serves, also without a quorum. While the server starts or stops, only the service {@code liveness} does.
  */
 final class HealthMethods {
     private static final Int32Value SERVING = Int32Value.of(1);

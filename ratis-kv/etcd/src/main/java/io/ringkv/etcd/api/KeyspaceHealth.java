@@ -12,7 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Derives etcd's alarms and gauges from the state of a keyspace. These alarms are not stored, so each ends with its cause. Does no I/O.
+ * Derives etcd's alarms and gauges from the state of a keyspace. These alarms are not stored, so each ends with its
+ * cause. Does no I/O.
  *
  * @param keyspace has no fields if no replica has answered
  */
@@ -40,7 +41,10 @@ record KeyspaceHealth(KeyspaceRecord keyspace, ClusterStatus cluster) {
         return alarms;
     }
 
-    /** The data never exceeds the quota by itself, so a keyspace counts as full when a key of its average size would not fit. */
+    /**
+     * The data never exceeds the quota by itself, so a keyspace counts as full when a key of its average size would not
+     * fit.
+     */
     private boolean isFull() {
         return keyspace.getKeys() > 0
                 && keyspace.getDataBytes() + keyspace.getDataBytes() / keyspace.getKeys()

@@ -22,10 +22,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The users and roles of one keyspace as etcd's API shows them. It turns a request into a change of the access rules, or refuses it
- * as etcd would. Pure.
+ * The users and roles of one keyspace as etcd's API shows them. It turns a request into a change of the access rules,
+ * or refuses it as etcd would. Pure.
  *
- * <p>Invariant: every name and right that it shows or changes is one of its keyspace, except for the caller's own in a snapshot.
+ * <p>Invariant: every name and right that it shows or changes is one of its keyspace, except for the caller's own in a
+ * snapshot.
  */
 record KeyspaceUsers(String keyspace, AccessRules rules) {
     private static final String ROOT = KeyspaceNames.ROOT;
@@ -53,8 +54,8 @@ record KeyspaceUsers(String keyspace, AccessRules rules) {
     }
 
     /**
-     * The rules of an etcd that is restored from a snapshot. If only the cluster's authentication guards the keyspace, it may have no root.
-     * That etcd is then managed by the caller, or with a certificate for root.
+     * The rules of an etcd that is restored from a snapshot. If only the cluster's authentication guards the keyspace,
+     * it may have no root. That etcd is then managed by the caller, or with a certificate for root.
      */
     AccessRules.Builder forSnapshot(String caller) {
         AccessRules own = KeyspaceRules.of(rules, keyspace);

@@ -165,7 +165,10 @@ final class KvMethods {
         });
     }
 
-    /** @param response null if the reply has failed after the commit, which leaves the counts and the nested branches unknown */
+    /**
+     * @param response null if the reply has failed after the commit, which leaves the counts and the nested branches
+     *     unknown
+     */
     private static void audit(
             KeyspaceAccess access, List<RequestOp> operations, @Nullable TxnResponse response, String place) {
         for (int i = 0; i < operations.size(); i++) {

@@ -34,8 +34,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * etcd's Lease service. A user who may not write all keys can use another's lease only if it may write the keys of that lease, as
- * in etcd. Unlike there, such a user's lease is also its own while it has no keys.
+ * etcd's Lease service. A user who may not write all keys can use another's lease only if it may write the keys of that
+ * lease, as in etcd. Unlike there, such a user's lease is also its own while it has no keys.
  */
 final class LeaseMethods {
     private LeaseMethods() {}

@@ -11,8 +11,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Finds the servers that have an etcd port. Servers report their ports only in heartbeats, but a dead one must stay a member, or a health
- * check of all members would pass. Does no I/O; not thread-safe.
+ * Finds the servers that have an etcd port. Servers report their ports only in heartbeats, but a dead one must stay a
+ * member, or a health check of all members would pass. Does no I/O; not thread-safe.
  */
 final class MemberList {
 

@@ -72,7 +72,9 @@ final class RangeReader {
                 call, request, KeyspaceReadOp.newBuilder().setRevision(Math.max(0, request.getRevision())));
     }
 
-    /** Returns the order that the request asks for, or null if that is the order in which the shard returns the keys. */
+    /**
+     * Returns the order that the request asks for, or null if that is the order in which the shard returns the keys.
+     */
     private static @Nullable Comparator<KeyValue> orderOf(RangeRequest request) {
         boolean descends = request.getSortOrder() == SortOrder.DESCEND;
         if (request.getSortTarget() == SortTarget.KEY && !descends) {

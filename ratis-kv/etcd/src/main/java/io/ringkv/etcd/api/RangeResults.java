@@ -17,11 +17,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Reads the ranges of one reply. If their keys are too many or find no memory, the reply waits for its turn and is built again as an
- * outline with {@linkplain Gap gaps}. Protobuf puts the size of a message before it, so each range is then read twice: to measure its
- * gap, and to fill it while the client takes the reply.
+ * Reads the ranges of one reply. If their keys are too many or find no memory, the reply waits for its turn and is
+ * built again as an outline with {@linkplain Gap gaps}. Protobuf puts the size of a message before it, so each range is
+ * then read twice: to measure its gap, and to fill it while the client takes the reply.
  *
- * <p>Invariant: the parts join into the reply that one read at their revisions would give, and the call holds one part at a time.
+ * <p>Invariant: the parts join into the reply that one read at their revisions would give, and the call holds one part
+ * at a time.
  */
 final class RangeResults {
     /** Leaves room for the outline within the 2 GiB of a protobuf message. */
@@ -85,7 +86,10 @@ final class RangeResults {
         });
     }
 
-    /** Waits for the memory of one part and of any sort window, and keeps the revisions of the readers from being trimmed. */
+    /**
+     * Waits for the memory of one part and of any sort window, and keeps the revisions of the readers from being
+     * trimmed.
+     */
     static CompletableFuture<?> awaitTurn(EtcdCall call, List<RangeReader> readers, boolean sorts) {
         RevisionPin.keepLater(
                 call,
@@ -142,7 +146,10 @@ final class RangeResults {
                 .thenRun(() -> Preconditions.checkState(left[0] == 0, "a range has changed at its revision"));
     }
 
-    /** Replaces the failure of this step and of the sending, because any of the usual errors would deny or doubt the commit. */
+    /**
+     * Replaces the failure of this step and of the sending, because any of the usual errors would deny or doubt the
+     * commit.
+     */
     <T> CompletableFuture<T> afterCommit(long revision, CompletableFuture<T> step) {
         committedRevision = revision;
         return step.exceptionally(failure -> {

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the jobs of one key in their order, and those of different keys concurrently. Thread-safe.
  *
- * <p>Invariant: a job whose caller leaves before it has started ends at once, and never runs.
- * Each waiting job belongs to a call, so the port's memory bounds their number.
+ * <p>Invariant: a job whose caller leaves before it has started ends at once, and never runs. Each waiting job belongs
+ * to a call, so the port's memory bounds their number.
  */
 final class SerialJobs {
     private final Executor threads;

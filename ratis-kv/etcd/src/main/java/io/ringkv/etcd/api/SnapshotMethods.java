@@ -36,8 +36,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.function.Supplier;
 
 /**
- * Snapshot, Hash and HashKV. Each reads a whole keyspace at one revision and sorts it on the disk, so it runs on a thread of its own, and
- * reaches its call only through the call's event loop. Thread-safe.
+ * Snapshot, Hash and HashKV. Each reads a whole keyspace at one revision and sorts it on the disk, so it runs on a
+ * thread of its own, and reaches its call only through the call's event loop. Thread-safe.
  */
 public final class SnapshotMethods implements AutoCloseable {
     /** Further calls wait. The number bounds the load on the disk, and lets small keyspaces pass a large one. */
@@ -164,7 +164,9 @@ public final class SnapshotMethods implements AutoCloseable {
             }
         }
 
-        /** Adds what the snapshot's revision has deleted. It does not wait for a sweep that is still moving those keys. */
+        /**
+         * Adds what the snapshot's revision has deleted. It does not wait for a sweep that is still moving those keys.
+         */
         void copyDeletions(SnapshotWriter content) throws IOException {
             long revision = first.getRevision();
             KeyspaceReadOp.Changes.Builder all =

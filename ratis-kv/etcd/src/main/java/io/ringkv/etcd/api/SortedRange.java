@@ -19,8 +19,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sorts a range of any size in bounded memory. Each pass over the range selects the next keys that fit into a window. The window holds a
- * long value only if the order needs it; the others are read again when their keys are sent. The call's turn includes the window. Used once.
+ * Sorts a range of any size in bounded memory. Each pass over the range selects the next keys that fit into a window.
+ * The window holds a long value only if the order needs it; the others are read again when their keys are sent. The
+ * call's turn includes the window. Used once.
  */
 final class SortedRange {
     /** What a key takes in the window besides its bytes. A value of up to this size stays with its key. */
@@ -59,8 +60,8 @@ final class SortedRange {
     }
 
     /**
-     * Hands out a reader's keys in the requested order and in parts, each after the previous ones are taken. Completes with the other fields
-     * of the reply. The caller holds memory for {@link RangeReader#PART_BYTES}.
+     * Hands out a reader's keys in the requested order and in parts, each after the previous ones are taken. Completes
+     * with the other fields of the reply. The caller holds memory for {@link RangeReader#PART_BYTES}.
      */
     static CompletableFuture<RangeResponse> stream(
             RangeReader reader, Function<RangeResponse, CompletableFuture<?>> parts) {

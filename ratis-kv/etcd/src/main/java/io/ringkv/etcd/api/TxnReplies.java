@@ -22,8 +22,9 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Builds the reply to a transaction that has been decided. The shard remembers only a few numbers of a write, so this reads the
- * results from the history: a key that earlier steps have written at the transaction's revision, and any other at the one before.
+ * Builds the reply to a transaction that has been decided. The shard remembers only a few numbers of a write, so this
+ * reads the results from the history: a key that earlier steps have written at the transaction's revision, and any
+ * other at the one before.
  */
 final class TxnReplies {
     private final RangeResults results;

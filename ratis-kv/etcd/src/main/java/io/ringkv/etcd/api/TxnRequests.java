@@ -34,7 +34,10 @@ final class TxnRequests {
         this.access = access;
     }
 
-    /** The operations that count towards the limit: the longest list of a transaction, plus those of its largest nested one. */
+    /**
+     * The operations that count towards the limit: the longest list of a transaction, plus those of its largest nested
+     * one.
+     */
     static int operationsOf(TxnRequest request) {
         int nested = 0;
         for (RequestOp operation : Iterables.concat(request.getSuccessList(), request.getFailureList())) {
@@ -65,7 +68,10 @@ final class TxnRequests {
         return KeyspaceMessages.span(key, end);
     }
 
-    /** A nested transaction may have as many operations as its parent's longest list leaves. Errors come in etcd's order. */
+    /**
+     * A nested transaction may have as many operations as its parent's longest list leaves. Errors come in etcd's
+     * order.
+     */
     private KeyspaceTxn translate(TxnRequest request, int operationsMax, int depth) {
         int left = operationsMax - longestList(request);
         EtcdError.TOO_MANY_OPERATIONS.throwIf(left < 0);
@@ -79,7 +85,9 @@ final class TxnRequests {
         return txn.build();
     }
 
-    /** Translates a comparison. Its enums are copied by number, because etcd's and the shard's have the same numbers. */
+    /**
+     * Translates a comparison. Its enums are copied by number, because etcd's and the shard's have the same numbers.
+     */
     private Condition.Builder condition(Compare compare) {
         KeySpan span = span(compare.getKey(), compare.getRangeEnd());
         access.requireRead(span);
@@ -139,8 +147,8 @@ final class TxnRequests {
     }
 
     /**
-     * The keys that a list of steps may put, and the spans that it may delete. No path through a transaction may put a key twice,
-     * or put and delete it.
+     * The keys that a list of steps may put, and the spans that it may delete. No path through a transaction may put a
+     * key twice, or put and delete it.
      */
     private record Written(NavigableSet<ByteString> puts, List<KeySpan> deletes) {
         Written() {

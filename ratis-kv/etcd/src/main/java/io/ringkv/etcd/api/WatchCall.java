@@ -39,11 +39,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * One stream of etcd's Watch service. It answers its requests in order.
  *
- * <p>Invariant: a progress report names a revision up to which its watches have sent every event, and which is not below one that
- * the stream has sent before. Clients resume from it, and Kubernetes serves reads from its cache by it.
+ * <p>Invariant: a progress report names a revision up to which its watches have sent every event, and which is not
+ * below one that the stream has sent before. Clients resume from it, and Kubernetes serves reads from its cache by it.
  *
- * <p>Invariant: a watch that has not asked for fragments gets all its events of a revision in one reply, or none of them and a
- * cancellation. Its client resumes after the last revision of which it has seen any event.
+ * <p>Invariant: a watch that has not asked for fragments gets all its events of a revision in one reply, or none of
+ * them and a cancellation. Its client resumes after the last revision of which it has seen any event.
  */
 final class WatchCall implements EtcdCall.Handler {
     private static final long NO_WATCH = -1;
@@ -64,7 +64,9 @@ final class WatchCall implements EtcdCall.Handler {
     private final Deque<Long> progressRequests = new ArrayDeque<>(0);
 
     private CompletableFuture<?> lastRequest = CompletableFuture.allOf();
-    /** The watch that has sent a part of a revision. Clients join fragments only if no other reply comes between them. */
+    /**
+     * The watch that has sent a part of a revision. Clients join fragments only if no other reply comes between them.
+     */
     private @Nullable Watch fragmenting;
 
     private CompletableFuture<Boolean> fragmentsSent = CompletableFuture.completedFuture(true);

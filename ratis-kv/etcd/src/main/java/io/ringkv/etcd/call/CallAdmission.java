@@ -73,7 +73,10 @@ final class CallAdmission {
         return method.trait() == Method.Trait.PUBLIC && !access.caller().isSignedInUser();
     }
 
-    /** Sends the status of a call. A refusal needs a turn for that, as does a failure before the call has entered the queue. */
+    /**
+     * Sends the status of a call. A refusal needs a turn for that, as does a failure before the call has entered the
+     * queue.
+     */
     void answerInTurn(Status status, Duration patience, Runnable answer) {
         if (status.isOk() || (hasEntered && !EtcdError.isRefusal(status))) {
             answer.run();

@@ -18,10 +18,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the client certificate of a call with the record of its keyspace, which only the shard has. Confined to the port's event loop.
+ * Compares the client certificate of a call with the record of its keyspace, which only the shard has. Confined to the
+ * port's event loop.
  *
- * <p>Invariant: no request of the call is handled unless the certificate names the id of the keyspace or of one that it continues, or
- * carries only a name and was issued while the name is known to have been the owner's.
+ * <p>Invariant: no request of the call is handled unless the certificate names the id of the keyspace or of one that it
+ * continues, or carries only a name and was issued while the name is known to have been the owner's.
  */
 final class CertificateCheck {
     private final KeyspaceAccess access;

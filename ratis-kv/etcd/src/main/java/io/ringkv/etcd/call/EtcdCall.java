@@ -43,8 +43,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One call of a client, over either transport. Confined to the port's event loop.
  *
- * <p>Invariant: a call holds memory for each request until its work has ended, even if the client has left, and for each reply
- * until the client has taken it.
+ * <p>Invariant: a call holds memory for each request until its work has ended, even if the client has left, and for
+ * each reply until the client has taken it.
  */
 public final class EtcdCall {
     /** How long a call without a deadline waits for its turn. */
@@ -57,7 +57,10 @@ public final class EtcdCall {
     private static final int CALL_BYTES = 1 << 10;
     private static final int OBJECT_BYTES = 192;
 
-    /** The events of the largest revision, with their previous values. A watch must get them at once, however small the heap is. */
+    /**
+     * The events of the largest revision, with their previous values. A watch must get them at once, however small the
+     * heap is.
+     */
     private static final long REVISION_BYTES_MAX = 48 << 20;
 
     /** Once a call has this many unsent bytes, its watches pause, and later catch up from the history. */
@@ -249,7 +252,10 @@ public final class EtcdCall {
         return access.client().policy().version();
     }
 
-    /** Sends a write, unless the call ends before its turn. Those of a lock always go, because a waiter that leaves must withdraw its key. */
+    /**
+     * Sends a write, unless the call ends before its turn. Those of a lock always go, because a waiter that leaves must
+     * withdraw its key.
+     */
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
         write.setAccessVersion(accessVersion());
         return admission.send(
@@ -293,7 +299,10 @@ public final class EtcdCall {
         return Duration.ofMillis(Math.min(millis, RemoteKeyspace.TIMEOUT.toMillis()));
     }
 
-    /** Sets the client's deadline, at which the call ends. The transport must then call {@link #watchDeadline} every second. */
+    /**
+     * Sets the client's deadline, at which the call ends. The transport must then call {@link #watchDeadline} every
+     * second.
+     */
     public void endAfter(Duration timeout) {
         deadline = Deadline.after(clock(), timeout);
         watchDeadline();
@@ -351,8 +360,8 @@ public final class EtcdCall {
     }
 
     /**
-     * Like {@link #awaitMemory}, for a large call. It first waits for a turn: room in {@link PortMemory#turns}, which limits how
-     * much memory large calls hold together. The call keeps its turn until it is closed.
+     * Like {@link #awaitMemory}, for a large call. It first waits for a turn: room in {@link PortMemory#turns}, which
+     * limits how much memory large calls hold together. The call keeps its turn until it is closed.
      */
     public CompletableFuture<?> awaitTurn(long bytes) {
         long wanted = turnBytes > 0 ? 0 : Math.min(bytes, turns.limit());
@@ -364,9 +373,9 @@ public final class EtcdCall {
     }
 
     /**
-     * Calls {@link #awaitTurn} for a large request whose first part has already arrived. That part occupies memory during the
-     * wait, so it is charged to {@link PortMemory#queue} until the wait ends. Throws RESOURCE_EXHAUSTED at once if that pool, or
-     * the caller's share of it, is full.
+     * Calls {@link #awaitTurn} for a large request whose first part has already arrived. That part occupies memory
+     * during the wait, so it is charged to {@link PortMemory#queue} until the wait ends. Throws RESOURCE_EXHAUSTED at
+     * once if that pool, or the caller's share of it, is full.
      *
      * @param bytes the memory that the whole request will need
      * @param waitingBytes the memory that the received part occupies
@@ -387,7 +396,9 @@ public final class EtcdCall {
         prepaidBytes = bytes;
     }
 
-    /** Like {@link #prepay}, for memory that the connection holds until the call ends, beside the body of the request. */
+    /**
+     * Like {@link #prepay}, for memory that the connection holds until the call ends, beside the body of the request.
+     */
     public void prepayByConnection(long bytes, long bodyBytes) {
         prepay(bytes);
         memory.setConnectionBytes(bytes + bodyBytes);
@@ -445,8 +456,8 @@ public final class EtcdCall {
     }
 
     /**
-     * Repeats a step while it fails for a reason that {@linkplain EtcdError#mayPass may pass}. No attempt follows one that fails
-     * after the timeout or after the end of the call.
+     * Repeats a step while it fails for a reason that {@linkplain EtcdError#mayPass may pass}. No attempt follows one
+     * that fails after the timeout or after the end of the call.
      */
     public <T> CompletableFuture<T> retryFor(Duration timeout, Supplier<CompletableFuture<T>> step) {
         return retryUntil(
@@ -614,7 +625,9 @@ public final class EtcdCall {
         }
     }
 
-    /** Sends a reply for which the caller holds memory. Completes when it has left, and fails if the call ends first. */
+    /**
+     * Sends a reply for which the caller holds memory. Completes when it has left, and fails if the call ends first.
+     */
     public CompletableFuture<?> sendHeld(Message reply) {
         return whenSent(sent -> transport.send(reply, sent));
     }
@@ -638,7 +651,10 @@ public final class EtcdCall {
                 (done, failure) -> endListeners.remove(cancel), keyspace.hub().loop());
     }
 
-    /** The size up to which a large deletion is collected into one reply. With one more page, {@link #trySend} can still take it. */
+    /**
+     * The size up to which a large deletion is collected into one reply. With one more page, {@link #trySend} can still
+     * take it.
+     */
     public long collectedBytesMax() {
         return Math.max(Math.min(pool.limit(), 2 * REVISION_BYTES_MAX / 3), pool.limit() / 2);
     }

@@ -34,7 +34,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One connection of an etcd port. It finds the user and the keyspace of each call. Confined to the port's event loop. */
+/**
+ * One connection of an etcd port. It finds the user and the keyspace of each call. Confined to the port's event loop.
+ */
 public final class EtcdConnection {
     private static final String BEARER = "Bearer ";
 
@@ -111,7 +113,10 @@ public final class EtcdConnection {
         return server.access.policy();
     }
 
-    /** Returns the identity in the client certificate. Call it only after a request has arrived, when the TLS handshake is over. */
+    /**
+     * Returns the identity in the client certificate. Call it only after a request has arrived, when the TLS handshake
+     * is over.
+     */
     public PeerIdentity peer() {
         if (peer == null) {
             SslHandler tls = channel.pipeline().get(SslHandler.class);
@@ -162,8 +167,8 @@ public final class EtcdConnection {
     }
 
     /**
-     * Answers a refused call: at once for the first few of each second, and otherwise in its turn. A client that repeats
-     * such calls would otherwise take the port's thread.
+     * Answers a refused call: at once for the first few of each second, and otherwise in its turn. A client that
+     * repeats such calls would otherwise take the port's thread.
      *
      * @return ends the wait when the client has left; the answer then runs at once
      */
@@ -246,8 +251,8 @@ public final class EtcdConnection {
     }
 
     /**
-     * The common name is the whole name of a user, or else the name that a user has within the keyspace of {@code etcd.port}. If other
-     * keyspaces took short names too, a certificate for root would be that of every tenant.
+     * The common name is the whole name of a user, or else the name that a user has within the keyspace of
+     * {@code etcd.port}. If other keyspaces took short names too, a certificate for root would be that of every tenant.
      */
     private Claim claimOfCertificate() {
         String name = peer().commonName();
@@ -268,8 +273,9 @@ public final class EtcdConnection {
     }
 
     /**
-     * Exchanges a password for a token. The name is that of a user within the port's keyspace, or a whole name. Both are tried, so that
-     * the root of that keyspace cannot lock out a user of the cluster by adding one of the same name.
+     * Exchanges a password for a token. The name is that of a user within the port's keyspace, or a whole name. Both
+     * are tried, so that the root of that keyspace cannot lock out a user of the cluster by adding one of the same
+     * name.
      *
      * @param ended completes if the caller stops waiting
      */

@@ -3,7 +3,10 @@ package io.ringkv.etcd.call;
 import com.google.protobuf.Message;
 import com.ibm.etcd.api.KeyValue;
 
-/** Marks the place of a list of keys in the outline of a large reply. It is a key with a negative version, which no stored key has. */
+/**
+ * Marks the place of a list of keys in the outline of a large reply. It is a key with a negative version, which no
+ * stored key has.
+ */
 public final class Gap {
     private Gap() {}
 

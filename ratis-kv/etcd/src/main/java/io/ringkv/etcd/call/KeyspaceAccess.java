@@ -19,8 +19,8 @@ import java.util.Objects;
 import java.util.OptionalLong;
 
 /**
- * Checks the rights of a call's user in its keyspace, by the rules that are in force at each check, and audits refusals. The
- * shard sees only the server's own client, so these are the only checks.
+ * Checks the rights of a call's user in its keyspace, by the rules that are in force at each check, and audits
+ * refusals. The shard sees only the server's own client, so these are the only checks.
  */
 public final class KeyspaceAccess {
     private final EtcdConnection client;
@@ -155,7 +155,10 @@ public final class KeyspaceAccess {
                 ErrorCode.KEYSPACE_NOT_FOUND, "The keyspace " + keyspace + " was deleted during the call");
     }
 
-    /** Whose share of the port's memory the call uses. A keyspace's own users have one together, because its root can add any number. Without users, each keyspace has one. */
+    /**
+     * Whose share of the port's memory the call uses. A keyspace's own users have one together, because its root can
+     * add any number. Without users, each keyspace has one.
+     */
     Object memoryOwner() {
         Integer user = caller.shareTag();
         String home = caller.isSignedInUser()

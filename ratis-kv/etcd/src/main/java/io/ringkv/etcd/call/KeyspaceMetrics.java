@@ -33,7 +33,10 @@ public final class KeyspaceMetrics {
     private long term;
     private long leaderChanges;
 
-    /** The metrics of all keyspaces. Tenants come and go, so the garbage collector may drop those that are neither used nor scraped. */
+    /**
+     * The metrics of all keyspaces. Tenants come and go, so the garbage collector may drop those that are neither used
+     * nor scraped.
+     */
     public static final class Registry {
         private record Life(String keyspace, long deletedMillis) {}
 
@@ -52,7 +55,8 @@ public final class KeyspaceMetrics {
 
         /**
          * @param fsyncs of this server's Raft logs
-         * @param lastDeletions the time of a name's latest deletion, so that no tenant sees the numbers of the former one
+         * @param lastDeletions the time of a name's latest deletion, so that no tenant sees the numbers of the former
+         *     one
          */
         public Registry(NanoClock clock, LatencyHistogram fsyncs, ToLongFunction<String> lastDeletions) {
             this.lastDeletions = lastDeletions;

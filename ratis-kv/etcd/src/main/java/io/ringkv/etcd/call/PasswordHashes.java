@@ -12,8 +12,8 @@ import java.util.function.IntSupplier;
 /**
  * Makes the password hashes of a server's etcd ports. Thread-safe.
  *
- * <p>etcd cannot check a PBKDF2 hash. When a user with one signs in, this also keeps a bcrypt hash of its password in memory, so that
- * the user who takes a snapshot can sign in to the etcd that is restored from it.
+ * <p>etcd cannot check a PBKDF2 hash. When a user with one signs in, this also keeps a bcrypt hash of its password in
+ * memory, so that the user who takes a snapshot can sign in to the etcd that is restored from it.
  */
 public final class PasswordHashes {
     private static final int CONVERTED_MAX = 4_096;

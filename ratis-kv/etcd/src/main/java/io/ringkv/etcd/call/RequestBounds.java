@@ -6,7 +6,10 @@ import io.ringkv.rpc.KeyspaceLimits;
 
 /** How many bytes and elements a request may have. The port checks both before it parses the request. */
 final class RequestBounds {
-    /** Allows fewer elements than the shard does, because a transaction has more of them in the form that the shard parses. */
+    /**
+     * Allows fewer elements than the shard does, because a transaction has more of them in the form that the shard
+     * parses.
+     */
     private static final int ELEMENTS_MAX = 50_000;
 
     /** What each operation that a keyspace allows adds to that: a comparison, and a request in both branches. */

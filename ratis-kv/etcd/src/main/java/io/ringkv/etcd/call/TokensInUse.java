@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.time.Instant;
 
 /**
- * Extends a {@link SignedToken} with each use, as etcd does, because some clients sign in only once. As there, each server extends it for
- * itself and forgets that at a restart. Thread-safe.
+ * Extends a {@link SignedToken} with each use, as etcd does, because some clients sign in only once. As there, each
+ * server extends it for itself and forgets that at a restart. Thread-safe.
  *
  * <p>Invariant: only a use at which a token was valid extends it, so an expired token stays expired.
  */

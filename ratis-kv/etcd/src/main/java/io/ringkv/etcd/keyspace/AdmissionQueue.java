@@ -65,7 +65,9 @@ public final class AdmissionQueue {
         WATCHES(WaitReason.SHARE),
         WRITES(WaitReason.REQUESTS),
         LARGE_WRITES(WaitReason.BYTES),
-        /** The further writes of an admitted lock call. They are never refused, because a waiter must withdraw its key. */
+        /**
+         * The further writes of an admitted lock call. They are never refused, because a waiter must withdraw its key.
+         */
         LOCK_WRITES(WaitReason.REQUESTS),
         MANAGER_CALLS(WaitReason.REQUESTS),
         RENEWALS(WaitReason.REQUESTS),
@@ -100,7 +102,9 @@ public final class AdmissionQueue {
         final Set<Ticket> tickets = new LinkedHashSet<>();
         long bytes;
 
-        /** The number of the last ticket that its share let pass at once. Those before it need wait no longer either. */
+        /**
+         * The number of the last ticket that its share let pass at once. Those before it need wait no longer either.
+         */
         long paidNumber;
 
         Ticket first() {
@@ -181,7 +185,10 @@ public final class AdmissionQueue {
         return ticket;
     }
 
-    /** Counts watch events that were sent. Returns true if more may follow now, and otherwise runs the callback when they may. */
+    /**
+     * Counts watch events that were sent. Returns true if more may follow now, and otherwise runs the callback when
+     * they may.
+     */
     boolean sent(long cost, Runnable resume) {
         long waitNanos = shares.sent(keyspace, cost, nanos());
         if (waitNanos > 0) {

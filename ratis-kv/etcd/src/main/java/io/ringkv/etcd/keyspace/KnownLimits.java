@@ -10,7 +10,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The port's copy of a keyspace's limits, which is read again only while requests arrive. Confined to the port's event loop. */
+/**
+ * The port's copy of a keyspace's limits, which is read again only while requests arrive. Confined to the port's event
+ * loop.
+ */
 public final class KnownLimits {
     private static final long REFRESH_MILLIS = 1_000;
 
@@ -37,7 +40,10 @@ public final class KnownLimits {
         return limits;
     }
 
-    /** Completes with recent limits. They are read again if they refuse a request, so that raising one takes effect at once. */
+    /**
+     * Completes with recent limits. They are read again if they refuse a request, so that raising one takes effect at
+     * once.
+     */
     public CompletableFuture<KeyspaceLimits> admitting(Predicate<KeyspaceLimits> admits) {
         return validReads > 0 && admits.test(limits) ? CompletableFuture.completedFuture(last()) : refresh();
     }

@@ -11,8 +11,9 @@ import io.ringkv.rpc.KeyspaceReadOp;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Counts the keys of a range at a revision. Each page of a list reports how many keys are left, so counting them again would make
- * a list quadratic. The keys at a revision never change, so the count of an earlier page is corrected instead.
+ * Counts the keys of a range at a revision. Each page of a list reports how many keys are left, so counting them again
+ * would make a list quadratic. The keys at a revision never change, so the count of an earlier page is corrected
+ * instead.
  */
 public final class RangeCounts {
     private static final int LISTS_MAX = 64;

@@ -31,7 +31,10 @@ public final class RemoteKeyspace {
     /** Longer than an election. Two such waits end before etcdctl's timeout of 5 s. */
     private static final Duration SERIALIZABLE_TIMEOUT = Duration.ofSeconds(2);
 
-    /** The term in every reply. The real one restarts in the child of a split, and some clients refuse a term that falls. */
+    /**
+     * The term in every reply. The real one restarts in the child of a split, and some clients refuse a term that
+     * falls.
+     */
     public static final long TERM = 1;
 
     private final KeyspaceCalls calls;
@@ -158,8 +161,8 @@ public final class RemoteKeyspace {
     }
 
     /**
-     * Sends a request. If the default keyspace does not exist yet, creates it and sends the request again. The creation names no
-     * former id, so it does not bring back a keyspace that an admin has deleted.
+     * Sends a request. If the default keyspace does not exist yet, creates it and sends the request again. The creation
+     * names no former id, so it does not bring back a keyspace that an admin has deleted.
      */
     private <T> CompletableFuture<T> creatingDefault(Supplier<CompletableFuture<T>> request) {
         return request.get().exceptionallyCompose(failure -> {

@@ -8,8 +8,8 @@ import io.ringkv.rpc.KeyspaceReadOp;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The reads of one serializable request. They ask the leader, because programs expect an etcd member to show their own writes. If no
- * leader answers, this and all later reads of the request take the state of any replica.
+ * The reads of one serializable request. They ask the leader, because programs expect an etcd member to show their own
+ * writes. If no leader answers, this and all later reads of the request take the state of any replica.
  */
 public final class SerializableReads implements KeyspaceReads {
     private final KeyspaceReads leader;

@@ -12,7 +12,10 @@ public abstract class Subscriber {
     protected final KeySpan span;
     protected final boolean wantsPrevKv;
 
-    /** The subscriber has accepted its changes up to this revision. While it is synced, the position of the hub counts if that is higher. */
+    /**
+     * The subscriber has accepted its changes up to this revision. While it is synced, the position of the hub counts
+     * if that is higher.
+     */
     long after;
 
     /** If not empty, it has also accepted the changes of the next revision up to this swept key. */
@@ -32,14 +35,18 @@ public abstract class Subscriber {
     protected abstract boolean accept(List<KeyspaceChange> changes, long through);
 
     /**
-     * Like {@link #accept}, for a part of a revision. {@link #accept} gets the last part. A subscriber that {@linkplain #takesParts
-     * takes no parts} learns from this call that the revision is too large, and must leave the hub.
+     * Like {@link #accept}, for a part of a revision. {@link #accept} gets the last part. A subscriber that
+     * {@linkplain #takesParts takes no parts} learns from this call that the revision is too large, and must leave the
+     * hub.
      */
     protected boolean acceptPart(List<KeyspaceChange> changes, long revision) {
         return accept(changes, revision);
     }
 
-    /** Whether the subscriber may get this revision in parts. Otherwise the hub collects them, up to {@link #revisionBytesMax}. */
+    /**
+     * Whether the subscriber may get this revision in parts. Otherwise the hub collects them, up to
+     * {@link #revisionBytesMax}.
+     */
     protected boolean takesParts(long revision) {
         return true;
     }

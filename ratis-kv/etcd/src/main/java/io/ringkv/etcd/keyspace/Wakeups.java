@@ -31,7 +31,9 @@ public final class Wakeups {
     /** Replies that concern no waiter are this far apart on average, so that many busy neighbours cause few polls. */
     private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    /** So many of them may follow each other at once, as the first list and the first changes of a few neighbours do. */
+    /**
+     * So many of them may follow each other at once, as the first list and the first changes of a few neighbours do.
+     */
     private static final int BURST = 4;
 
     private final Supplier<Shards> shards;

@@ -32,11 +32,12 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
- * Delivers the changes of one keyspace. All subscribers that are up to date share one long poll, which rests while the keyspace is idle. One that starts in the past or
- * cannot keep up reads the shard's history on its own until it has caught up, so the port buffers nothing for it.
+ * Delivers the changes of one keyspace. All subscribers that are up to date share one long poll, which rests while the
+ * keyspace is idle. One that starts in the past or cannot keep up reads the shard's history on its own until it has
+ * caught up, so the port buffers nothing for it.
  *
- * <p>Invariant: a synced subscriber has accepted all its changes up to {@code position}. A subscriber becomes synced only
- * once it has reached that revision. Confined to the port's event loop.
+ * <p>Invariant: a synced subscriber has accepted all its changes up to {@code position}. A subscriber becomes synced
+ * only once it has reached that revision. Confined to the port's event loop.
  */
 public final class WatchHub {
     private static final int CATCH_UPS_MAX = 4;
@@ -69,13 +70,18 @@ public final class WatchHub {
     private final Set<Subscriber> catchingUp = new HashSet<>();
     private final Set<Subscriber> paused = new LinkedHashSet<>();
 
-    /** Completes when the latest revision that needs several pages is whole. Only one is read at a time, to bound their memory. */
+    /**
+     * Completes when the latest revision that needs several pages is whole. Only one is read at a time, to bound their
+     * memory.
+     */
     private final Turns largeRevisions = new Turns();
 
     private CompletableFuture<Void> wakeup = CompletableFuture.allOf();
     private long position;
 
-    /** The last revision of the page that is being delivered, which only those get that were synced before; otherwise 0. */
+    /**
+     * The last revision of the page that is being delivered, which only those get that were synced before; otherwise 0.
+     */
     private long delivering;
 
     private int catchUps;

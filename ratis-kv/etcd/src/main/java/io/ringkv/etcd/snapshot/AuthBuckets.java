@@ -25,7 +25,10 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Translates between the rules {@linkplain io.ringkv.rpc.support.KeyspaceRules#of of a keyspace} and etcd's buckets for them. */
+/**
+ * Translates between the rules {@linkplain io.ringkv.rpc.support.KeyspaceRules#of of a keyspace} and etcd's buckets for
+ * them.
+ */
 final class AuthBuckets {
     private static final String SWITCH = "auth";
     private static final String USERS = "authUsers";

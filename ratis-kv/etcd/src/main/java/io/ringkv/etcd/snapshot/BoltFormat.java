@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * The layout of a bbolt file, version 2. Numbers are little-endian. Each bucket is a B+ tree; the values of the root bucket describe
- * the others.
+ * The layout of a bbolt file, version 2. Numbers are little-endian. Each bucket is a B+ tree; the values of the root
+ * bucket describe the others.
  *
  * <pre>
  * page            id:8 type:2 count:2 overflow:4, then the elements, then their keys and values without gaps

@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Reads the buckets of a bbolt file, which may be followed by its SHA-256. bbolt's pages have no checksums, so the reader checks
- * everything that the format makes redundant.
+ * Reads the buckets of a bbolt file, which may be followed by its SHA-256. bbolt's pages have no checksums, so the
+ * reader checks everything that the format makes redundant.
  */
 final class BoltReader {
     private static final int HASH_BYTES = 32;

@@ -3,8 +3,8 @@ package io.ringkv.etcd.snapshot;
 import java.nio.ByteBuffer;
 
 /**
- * How etcd 3 uses its buckets. The bucket {@code key} maps each revision to a {@code KeyValue}, and {@code lease} each id to a message
- * with the id, the TTL and optionally the remaining TTL.
+ * How etcd 3 uses its buckets. The bucket {@code key} maps each revision to a {@code KeyValue}, and {@code lease} each
+ * id to a message with the id, the TTL and optionally the remaining TTL.
  */
 final class EtcdSchema {
     static final String KEYS = "key";

@@ -10,8 +10,8 @@ import java.util.Optional;
 /**
  * The keys that the last revision of an import's source has deleted.
  *
- * <p>Invariant: a watch from the imported revision gets all its events, or is cancelled as compacted. So an import that cannot carry
- * all deletions begins at the next revision, which has no events.
+ * <p>Invariant: a watch from the imported revision gets all its events, or is cancelled as compacted. So an import that
+ * cannot carry all deletions begins at the next revision, which has no events.
  */
 public final class LastDeletions {
     /** They travel in one log entry, and are stored in one record. */

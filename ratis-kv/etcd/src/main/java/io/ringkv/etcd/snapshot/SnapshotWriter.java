@@ -23,8 +23,8 @@ import java.util.function.LongFunction;
 import java.util.zip.CRC32C;
 
 /**
- * Turns the keys and leases of one revision into the snapshot of an etcd that is compacted at that revision. etcd stores its keys in
- * the order of their revisions, so they are sorted first.
+ * Turns the keys and leases of one revision into the snapshot of an etcd that is compacted at that revision. etcd
+ * stores its keys in the order of their revisions, so they are sorted first.
  */
 public final class SnapshotWriter implements Closeable {
     private static final List<String> EMPTY_BUCKETS = List.of("alarm", "cluster", "members", "members_removed");
@@ -50,14 +50,17 @@ public final class SnapshotWriter implements Closeable {
     }
 
     /**
-     * Adds a lease, which gets its whole TTL again in etcd. The file could hold the remaining time, but an etcd without lease checkpoints
-     * would then renew the lease only by that much.
+     * Adds a lease, which gets its whole TTL again in etcd. The file could hold the remaining time, but an etcd without
+     * lease checkpoints would then renew the lease only by that much.
      */
     public void addLease(long id, long ttlSeconds) {
         leases.put(id, ttlSeconds);
     }
 
-    /** Adds a key. If its lease has ended since the revision, it gets the shortest TTL, because etcd would keep the key indefinitely. */
+    /**
+     * Adds a key. If its lease has ended since the revision, it gets the shortest TTL, because etcd would keep the key
+     * indefinitely.
+     */
     public void addKey(KeyValue key) throws IOException {
         if (key.getLease() != 0) {
             leases.putIfAbsent(key.getLease(), KeyspaceMessages.MIN_LEASE_SECONDS);
@@ -66,7 +69,10 @@ public final class SnapshotWriter implements Closeable {
         keys.add(Longs.toByteArray(key.getModRevision()), key.toByteArray());
     }
 
-    /** Adds a key that the revision itself has deleted, for watches that start there. An empty one stands for deletions that are not known. */
+    /**
+     * Adds a key that the revision itself has deleted, for watches that start there. An empty one stands for deletions
+     * that are not known.
+     */
     public void addDeletion(ByteString key) throws IOException {
         newest = revision;
         keys.add(

@@ -23,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Sets up the connections of one port. Each starts as HTTP/1.1, and becomes gRPC if it begins with the preface of HTTP/2. They
- * share the port because JSON clients connect to the URLs of the member list.
+ * Sets up the connections of one port. Each starts as HTTP/1.1, and becomes gRPC if it begins with the preface of
+ * HTTP/2. They share the port because JSON clients connect to the URLs of the member list.
  */
 public final class Connections {
     private static final String PREFACE = "PRI ";

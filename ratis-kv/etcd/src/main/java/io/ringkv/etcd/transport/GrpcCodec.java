@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Netty's HTTP/2 codec, with the graceful shutdown of RFC 9113, section 6.8: a GOAWAY that still admits every call, a PING, and after
- * its answer the final GOAWAY.
+ * Netty's HTTP/2 codec, with the graceful shutdown of RFC 9113, section 6.8: a GOAWAY that still admits every call, a
+ * PING, and after its answer the final GOAWAY.
  *
  * <p>Invariant: a client that answers the PING in time gets a reply to every unary call that it has sent.
  */
@@ -40,7 +40,10 @@ final class GrpcCodec extends Http2ConnectionHandler {
     private static final long KEEP_ALIVE_SECONDS = 25;
     private static final long KEEP_ALIVE_PING = 1;
 
-    /** Most clients close first. If the server did, a frame that crosses would reset the socket, and could destroy the last reply. */
+    /**
+     * Most clients close first. If the server did, a frame that crosses would reset the socket, and could destroy the
+     * last reply.
+     */
     private static final long LINGER_MILLIS = 250;
 
     private enum State {

@@ -22,8 +22,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Serves gRPC on a connection with Netty's HTTP/2 codec. grpc-java's server can neither share a port with HTTP/1.1 nor account for
- * the memory of partial requests and unread replies.
+ * Serves gRPC on a connection with Netty's HTTP/2 codec. grpc-java's server can neither share a port with HTTP/1.1 nor
+ * account for the memory of partial requests and unread replies.
  */
 final class GrpcConnection extends Http2EventAdapter {
 

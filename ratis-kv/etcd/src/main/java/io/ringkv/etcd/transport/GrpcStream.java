@@ -187,7 +187,9 @@ final class GrpcStream implements EtcdCall.Transport {
         }
     }
 
-    /** A stream whose window has the size 0 gets no further updates, while the other streams of its connection go on. */
+    /**
+     * A stream whose window has the size 0 gets no further updates, while the other streams of its connection go on.
+     */
     private void changeWindow(int bytes) {
         Http2ConnectionHandler codec = traffic.codec;
         try {

@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** What the calls of one gRPC connection share: the backlogs that decide on admission, and the flushes of their replies. */
+/**
+ * What the calls of one gRPC connection share: the backlogs that decide on admission, and the flushes of their replies.
+ */
 final class GrpcTraffic {
 
     private static final int CALLS_PER_FLUSH = 16;
@@ -37,7 +39,8 @@ final class GrpcTraffic {
     /**
      * Lets a unary call begin, unless a backlog would take too much of its timeout.
      *
-     * @param isKv whether it reads or writes keys. Others, such as that of a lock, may wait for any time without an overload
+     * @param isKv whether it reads or writes keys. Others, such as that of a lock, may wait for any time without an
+     *     overload
      */
     boolean admit(int id, @Nullable Duration timeout, boolean isKv) {
         long now = clock.nanos();
@@ -56,8 +59,8 @@ final class GrpcTraffic {
     }
 
     /**
-     * Must be called before the first reply of a call. Flushes after every few calls, so that the client can work on their replies
-     * while the rest of a burst is encoded.
+     * Must be called before the first reply of a call. Flushes after every few calls, so that the client can work on
+     * their replies while the rest of a burst is encoded.
      */
     void beginReply(int id) {
         unanswered.serve(id, clock.nanos());

@@ -29,7 +29,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** One call over HTTP/1.1. An endless one, and a download, sends each reply as a chunk of its own, as clients expect. */
+/**
+ * One call over HTTP/1.1. An endless one, and a download, sends each reply as a chunk of its own, as clients expect.
+ */
 final class JsonCall implements EtcdCall.Transport, BodyStream {
     private static final String CONTENT_TYPE = "application/json";
 
@@ -93,8 +95,8 @@ final class JsonCall implements EtcdCall.Transport, BodyStream {
     }
 
     /**
-     * Makes the connection read during this request, so that it notices when the client disconnects. Otherwise a client that has
-     * left would later hold a lock without knowing.
+     * Makes the connection read during this request, so that it notices when the client disconnects. Otherwise a client
+     * that has left would later hold a lock without knowing.
      */
     private void noticeDisconnect() {
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);

@@ -56,7 +56,9 @@ final class JsonMessages {
         return requests;
     }
 
-    /** Drops unknown fields. The parser's own option for that would also turn a misspelled comparison into another one. */
+    /**
+     * Drops unknown fields. The parser's own option for that would also turn a misspelled comparison into another one.
+     */
     private static Object known(Object node, Descriptor type) {
         if (node instanceof List<?> list) {
             return list.stream().map(element -> known(element, type)).toList();

@@ -16,7 +16,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** The health checks and metrics of a port's own keyspace. As in etcd they need no user, so they show no key and no name. */
+/**
+ * The health checks and metrics of a port's own keyspace. As in etcd they need no user, so they show no key and no
+ * name.
+ */
 final class MonitoringRoutes {
     private final ClusterMethods cluster;
     private final EtcdConnection.Port port;

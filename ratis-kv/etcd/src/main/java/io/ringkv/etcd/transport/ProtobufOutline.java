@@ -15,7 +15,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.LongFunction;
 
-/** Encodes a reply whose {@linkplain Gap gaps} are filled one part at a time. The parts join into the bytes of the whole message. */
+/**
+ * Encodes a reply whose {@linkplain Gap gaps} are filled one part at a time. The parts join into the bytes of the whole
+ * message.
+ */
 final class ProtobufOutline {
     /** The bytes before a gap, and the field of its keys. */
     private record Lead(ByteString bytes, int field) {}

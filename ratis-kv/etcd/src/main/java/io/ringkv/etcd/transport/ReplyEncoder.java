@@ -7,7 +7,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/** Encodes the replies of one call in their order. Large ones are encoded on another thread, so that they delay no other call. */
+/**
+ * Encodes the replies of one call in their order. Large ones are encoded on another thread, so that they delay no other
+ * call.
+ */
 final class ReplyEncoder {
     private static final int LARGE_BYTES = 1 << 20;
 

@@ -8,8 +8,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls of one connection that wait for the server. Under a lasting overload such a queue would grow until every call is served just after
- * its caller has left. Pure.
+ * Calls of one connection that wait for the server. Under a lasting overload such a queue would grow until every call
+ * is served just after its caller has left. Pure.
  */
 final class RequestBacklog {
 
@@ -31,7 +31,10 @@ final class RequestBacklog {
     private long growingSinceNanos;
     private @Nullable Long refusedNanos;
 
-    /** The shortest wait of the calls that have ended in the current period of measurement, and in the one before; null if none has. */
+    /**
+     * The shortest wait of the calls that have ended in the current period of measurement, and in the one before; null
+     * if none has.
+     */
     private @Nullable Long leastWaitNanos;
 
     private @Nullable Long earlierLeastWaitNanos;
@@ -63,9 +66,10 @@ final class RequestBacklog {
     }
 
     /**
-     * Whether the calls wait because of an overload. While they only wait for an election, none ends, and a new one is as likely to succeed as
-     * ever. In an overload, calls keep ending, and either the CPU of this server is short, or even the quickest of them has waited for a third of
-     * this timeout, as when the leader is overloaded. The least wait is the measure of CoDel (RFC 8289).
+     * Whether the calls wait because of an overload. While they only wait for an election, none ends, and a new one is
+     * as likely to succeed as ever. In an overload, calls keep ending, and either the CPU of this server is short, or
+     * even the quickest of them has waited for a third of this timeout, as when the leader is overloaded. The least
+     * wait is the measure of CoDel (RFC 8289).
      */
     boolean isOverloaded(Duration timeout, BooleanSupplier isCpuShort, long nowNanos) {
         Long least = earlierLeastWaitNanos;
@@ -80,8 +84,8 @@ final class RequestBacklog {
     }
 
     /**
-     * Decides whether a new call may join the backlog. Its expected wait is the number of waiting calls divided by the rate at
-     * which the server has served calls since the oldest one arrived.
+     * Decides whether a new call may join the backlog. Its expected wait is the number of waiting calls divided by the
+     * rate at which the server has served calls since the oldest one arrived.
      *
      * <p>A burst or a cold start often drains in time, so the first call is refused only if all of this holds:
      *
@@ -91,8 +95,8 @@ final class RequestBacklog {
      *   <li>The backlog has grown for a third of the timeout, or the oldest call has waited for two thirds of it.
      * </ul>
      *
-     * <p>For 2 s after each refusal, a call is refused as soon as its expected wait exceeds a ninth of its timeout, because
-     * waiting calls cost both sides memory and CPU time.
+     * <p>For 2 s after each refusal, a call is refused as soon as its expected wait exceeds a ninth of its timeout,
+     * because waiting calls cost both sides memory and CPU time.
      */
     boolean admits(Duration timeout, long nowNanos) {
         if (waiting.size() < CALLS_MIN) {

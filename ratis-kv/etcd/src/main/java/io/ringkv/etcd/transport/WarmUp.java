@@ -28,8 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends reads and writes through a connection of the server to itself, so that the first clients of a port find its classes loaded and its
- * code compiled. It changes no key.
+ * Sends reads and writes through a connection of the server to itself, so that the first clients of a port find its
+ * classes loaded and its code compiled. It changes no key.
  */
 public final class WarmUp {
     /** Of each kind. The JIT compiles a method after so many calls. */

@@ -13,8 +13,9 @@ import io.netty.handler.codec.http2.Http2Stream;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Writes the headers, the message and the trailers of a small successful reply as one buffer. Netty's encoder would take six buffers, each with
- * its promise, and queue them for flow control. The header blocks are constants, because they do not use HPACK's dynamic table.
+ * Writes the headers, the message and the trailers of a small successful reply as one buffer. Netty's encoder would
+ * take six buffers, each with its promise, and queue them for flow control. The header blocks are constants, because
+ * they do not use HPACK's dynamic table.
  */
 final class WholeReply {
     /** Well below the frame size that every peer accepts. */
@@ -30,8 +31,9 @@ final class WholeReply {
     private WholeReply() {}
 
     /**
-     * Writes the reply and ends the stream, or returns false if that needs Netty's encoder: the client is still sending, has no room for
-     * the reply, or has changed the size of its header table, which the next header block must confirm.
+     * Writes the reply and ends the stream, or returns false if that needs Netty's encoder: the client is still
+     * sending, has no room for the reply, or has changed the size of its header table, which the next header block must
+     * confirm.
      *
      * @param message with its gRPC prefix
      */

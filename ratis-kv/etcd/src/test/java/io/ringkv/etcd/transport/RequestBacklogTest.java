@@ -58,7 +58,10 @@ final class RequestBacklogTest {
         assertThat(run(4, 1)).isEqualTo(new Failures(0, 0));
     }
 
-    /** Twice as many calls arrive as the server answers. A transcript has the refused and the expired calls of each second. */
+    /**
+     * Twice as many calls arrive as the server answers. A transcript has the refused and the expired calls of each
+     * second.
+     */
     @Test
     void shedsEarlierIfTheCpuOfThisServerIsShortThanIfOnlyTheWaitsShowTheOverload() {
         mayShed = () -> backlog.isOverloaded(TIMEOUT, () -> true, now);

@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The named arguments of a request: the fields of a JSON object, or the parameters of a URL. Each is taken once, and one
- * that is left over is an error, so that a misspelled condition is not ignored. All methods throw INVALID_ARGUMENT.
+ * The named arguments of a request: the fields of a JSON object, or the parameters of a URL. Each is taken once, and
+ * one that is left over is an error, so that a misspelled condition is not ignored. All methods throw INVALID_ARGUMENT.
  */
 final class Fields {
     private static final Pattern WHOLE_NUMBER = Pattern.compile("[-+]?[0-9]{1,19}");

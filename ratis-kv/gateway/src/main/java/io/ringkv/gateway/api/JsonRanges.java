@@ -28,7 +28,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Scans, counts, deletions of a prefix and snapshots in JSON. A snapshot is only its id, so any process can continue it. */
+/**
+ * Scans, counts, deletions of a prefix and snapshots in JSON. A snapshot is only its id, so any process can continue
+ * it.
+ */
 final class JsonRanges {
     private static final long PAGE_ENTRIES_DEFAULT = 100;
 
@@ -85,7 +88,10 @@ final class JsonRanges {
         }
     }
 
-    /** @param pins whether it continues a scan that owns its snapshot. A first page pins nothing, because many clients read no second one */
+    /**
+     * @param pins whether it continues a scan that owns its snapshot. A first page pins nothing, because many clients
+     *     read no second one
+     */
     private static ApiOperation page(ScanRequest request, @Nullable String snapshot, boolean pins, Store store) {
         return new ApiOperation(List.of(), true, memory -> {
             TransactionView.reserveFor(request, memory);

@@ -28,7 +28,10 @@ import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The routes under {@code /v1/keyspaces}. They use the client of the process, so they check and audit their user themselves. */
+/**
+ * The routes under {@code /v1/keyspaces}. They use the client of the process, so they check and audit their user
+ * themselves.
+ */
 public final class KeyspaceRoutes {
     private static final String ONE = "/v1/keyspaces/{name}";
     private static final int PAGE_KEYSPACES = 1_000;

@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Gives each change of a watch an event id of its own; the client library has a cursor only for a whole batch.
  *
- * <p>Invariant: a watch that resumes at {@link #id} yields exactly the changes that {@link #take} has not returned. The id
- * is a cursor, followed by the revisions that are sent in part. The changes of one revision are sent in the order of their
- * keys' hashes, so one hash says how far that has come, however the shards divide the range later.
+ * <p>Invariant: a watch that resumes at {@link #id} yields exactly the changes that {@link #take} has not returned. The
+ * id is a cursor, followed by the revisions that are sent in part. The changes of one revision are sent in the order of
+ * their keys' hashes, so one hash says how far that has come, however the shards divide the range later.
  */
 final class StreamPosition {
     private static final int WORD_DIGITS = 16;

@@ -22,7 +22,9 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A watch as server-sent events. It asks for a batch only after the one before has been sent, so a slow client lags. */
+/**
+ * A watch as server-sent events. It asks for a batch only after the one before has been sent, so a slow client lags.
+ */
 final class WatchStream implements BodyStream {
     /** A piece ends with the event that reaches this size. */
     private static final int PIECE_BYTES = 64 << 10;
@@ -49,7 +51,9 @@ final class WatchStream implements BodyStream {
 
     private boolean ended;
 
-    /** The size of the page that did not fit. The next piece reserves it first, so that it is fetched only once more. */
+    /**
+     * The size of the page that did not fit. The next piece reserves it first, so that it is fetched only once more.
+     */
     private long refusedBytes;
 
     private long reservedBytes;

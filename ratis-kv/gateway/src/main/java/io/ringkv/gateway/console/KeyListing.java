@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * One page of the keys with a prefix. With folders, all keys that continue alike up to their next slash make one row. The listing skips
- * the rest of a folder, so it needs at most one read for each row, however large the folders are.
+ * One page of the keys with a prefix. With folders, all keys that continue alike up to their next slash make one row.
+ * The listing skips the rest of a folder, so it needs at most one read for each row, however large the folders are.
  */
 final class KeyListing {
     static final int ROWS = 50;

@@ -34,8 +34,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The console's views of keys and leases, with the user's rights; {@code api.js} describes the documents. A key travels in the query,
- * because browsers and proxies rewrite paths that contain {@code //} or {@code ..}.
+ * The console's views of keys and leases, with the user's rights; {@code api.js} describes the documents. A key travels
+ * in the query, because browsers and proxies rewrite paths that contain {@code //} or {@code ..}.
  */
 final class KeyRoutes {
 
@@ -156,7 +156,9 @@ final class KeyRoutes {
                 .thenApply(all -> Response.json(200, tree));
     }
 
-    /** A text field would drop carriage returns and hide other control characters, so such a value is edited as base64. */
+    /**
+     * A text field would drop carriage returns and hide other control characters, so such a value is edited as base64.
+     */
     private static Map<String, Object> stored(KeyListing.Row key, Bytes content) {
         Map<String, Object> tree = new HashMap<>(listed(key));
         tree.put("bytes", content.size());
@@ -188,7 +190,10 @@ final class KeyRoutes {
         return Map.of("revision", Long.toString(entry.modRevision()), "kind", "put", "preview", preview(entry.value()));
     }
 
-    /** Writes only if the key has the given revision, which is 0 for an absent key. Without a TTL, the key keeps its expiry. */
+    /**
+     * Writes only if the key has the given revision, which is 0 for an absent key. Without a TTL, the key keeps its
+     * expiry.
+     */
     private static CompletableFuture<Response> change(Request request) {
         if (!parameter(request, "keyspace").isEmpty()) {
             throw Failures.invalid("The console only reads keyspaces; write with etcdctl");

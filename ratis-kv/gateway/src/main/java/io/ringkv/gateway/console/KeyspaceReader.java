@@ -15,7 +15,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Reads a keyspace for the console. Shards serve keyspaces only to admins and members, so it checks the user's rights itself. */
+/**
+ * Reads a keyspace for the console. Shards serve keyspaces only to admins and members, so it checks the user's rights
+ * itself.
+ */
 final class KeyspaceReader {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 

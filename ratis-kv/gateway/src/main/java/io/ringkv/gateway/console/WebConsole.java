@@ -153,7 +153,10 @@ public final class WebConsole {
                 .whenCompleteAsync((response, failure) -> {}, request.login().loop());
     }
 
-    /** The events are for admins, like {@code ring history}. The past traffic holds only what earlier statuses have shown. */
+    /**
+     * The events are for admins, like {@code ring history}. The past traffic holds only what earlier statuses have
+     * shown.
+     */
     private CompletableFuture<Response> document(ClusterStatus status, Rights rights, boolean withPast) {
         return ask(EVENTS, status.getComplete() && rights.meets(Requirement.ADMIN))
                 .thenCombine(ask(PAST_TRAFFIC, status.getComplete() && withPast), (events, past) -> {
@@ -171,7 +174,10 @@ public final class WebConsole {
                 });
     }
 
-    /** The answer is empty if it is not wanted, or if the manager does not give it, as one of an earlier release may not. */
+    /**
+     * The answer is empty if it is not wanted, or if the manager does not give it, as one of an earlier release may
+     * not.
+     */
     private CompletableFuture<Answer> ask(Question question, boolean isWanted) {
         return isWanted
                 ? member.get()

@@ -126,7 +126,9 @@ public final class HttpProtocol implements Protocol {
         return null;
     }
 
-    /** Each piece is a call, so the connection asks for it only when it has room. A client that stops sending has left. */
+    /**
+     * Each piece is a call, so the connection asks for it only when it has room. A client that stops sending has left.
+     */
     private GatewayCall nextPiece(BodyStream open, boolean inputEnded) {
         if (open.hasEnded() || inputEnded) {
             return GatewayCall.last(isChunked ? chunk(new byte[0]) : new byte[0]);

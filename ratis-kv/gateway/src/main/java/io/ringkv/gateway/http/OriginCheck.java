@@ -32,7 +32,10 @@ public final class OriginCheck {
                 allowedHosts.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
     }
 
-    /** For a port that reads and changes data only on POST. Browsers send Origin with every POST, so programs may use any name. */
+    /**
+     * For a port that reads and changes data only on POST. Browsers send Origin with every POST, so programs may use
+     * any name.
+     */
     public OriginCheck forPostedData() {
         return new OriginCheck(allowedHosts, false);
     }

@@ -100,7 +100,10 @@ public final class Json {
         return new Json(DEPTH_MAX).readObjects(utf8, false).get(0);
     }
 
-    /** Estimates from its commas what a request takes beyond its text once it is parsed. A small one counts as 0, so that it never waits. */
+    /**
+     * Estimates from its commas what a request takes beyond its text once it is parsed. A small one counts as 0, so
+     * that it never waits.
+     */
     public static long parsedBytes(Bytes utf8) {
         if (utf8.size() <= MemoryAccount.ALLOWANCE_BYTES) {
             return 0;

@@ -28,19 +28,22 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the callers of a contended key queue and share a commit. They run one after the other in one transaction, so their steps must not use
- * revisions. A call that writes no contended key runs at once, and alone. If another call is then about to write one of its keys, it
- * queues instead of committing, so even a first burst sends the shards one transaction at a time. Thread-safe; each queue belongs to one event loop.
+ * Lets the callers of a contended key queue and share a commit. They run one after the other in one transaction, so
+ * their steps must not use revisions. A call that writes no contended key runs at once, and alone. If another call is
+ * then about to write one of its keys, it queues instead of committing, so even a first burst sends the shards one
+ * transaction at a time. Thread-safe; each queue belongs to one event loop.
  *
  * <p>Invariants:
  *
  * <ul>
  *   <li>A transaction takes effect after all its calls have arrived, and before any is answered.
- *   <li>Its calls have the same user, and each asks the shards for what it reads, even if an earlier call has written that.
+ *   <li>Its calls have the same user, and each asks the shards for what it reads, even if an earlier call has written
+ *       that.
  *   <li>The shards refuse a call's key only in a transaction of that call's client, so the audit log has its address.
  *   <li>A call runs again only if its transaction has certainly written nothing.
  *   <li>A call gets a failure only from a transaction of its own, or from one whose outcome is unknown.
- *   <li>A call queues at most once, and once more after an outage. A queue keeps its order, and each repetition is a smaller group than the one that failed.
+ *   <li>A call queues at most once, and once more after an outage. A queue keeps its order, and each repetition is a
+ *       smaller group than the one that failed.
  * </ul>
  */
 public final class SharedCommits {
@@ -52,7 +55,10 @@ public final class SharedCommits {
     /** No call joins an attempt after this time, which leaves most of a claim for the commit. */
     private static final long JOIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** A failure that takes longer points to an outage. Its calls and their queue are then {@linkplain #probe probed} concurrently, so that timeouts do not add up. */
+    /**
+     * A failure that takes longer points to an outage. Its calls and their queue are then {@linkplain #probe probed}
+     * concurrently, so that timeouts do not add up.
+     */
     private static final long OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final NanoClock clock;
@@ -75,7 +81,10 @@ public final class SharedCommits {
         this.clock = clock;
     }
 
-    /** Runs steps atomically, and returns their replies. If a step throws, none of them is written. Call it on the sender's loop. */
+    /**
+     * Runs steps atomically, and returns their replies. If a step throws, none of them is written. Call it on the
+     * sender's loop.
+     */
     public CompletableFuture<List<byte[]>> transact(Sender sender, List<Step<byte[]>> steps, Reservation memory) {
         Call call = new Call(sender, steps, memory);
         start(call, true);
@@ -122,8 +131,8 @@ public final class SharedCommits {
     }
 
     /**
-     * Runs a call without a claim or a commit, and queues it again if that works. With a commit for each, many calls would time out behind each
-     * other, and so cause the next slow failure.
+     * Runs a call without a claim or a commit, and queues it again if that works. With a commit for each, many calls
+     * would time out behind each other, and so cause the next slow failure.
      */
     private void probe(Call call) {
         if (call.isProbed) {
@@ -151,7 +160,10 @@ public final class SharedCommits {
         run(new Group(List.of(call), new ContendedQueue<>(clock), false), List.of());
     }
 
-    /** Leaves a queue only the key that most of its calls write. Otherwise one call with two keys would tie their callers together for good. */
+    /**
+     * Leaves a queue only the key that most of its calls write. Otherwise one call with two keys would tie their
+     * callers together for good.
+     */
     private List<QueueKey> keepBusiest(Call next, ContendedQueue<Call> queue, List<QueueKey> keys) {
         QueueKey busiest = Collections.max(
                 keys,
@@ -242,7 +254,9 @@ public final class SharedCommits {
         private final long startedNanos = clock.nanos();
         private int attempts;
 
-        /** The keys of its queue, to which it adds those that it writes; null unless it is the first group of the queue. */
+        /**
+         * The keys of its queue, to which it adds those that it writes; null unless it is the first group of the queue.
+         */
         private @Nullable List<QueueKey> ownKeys;
 
         private boolean mayGiveWay;
@@ -287,7 +301,10 @@ public final class SharedCommits {
             });
         }
 
-        /** Whether another queue has a key that this group writes. If none has, later writers of the key will join this one. */
+        /**
+         * Whether another queue has a key that this group writes. If none has, later writers of the key will join this
+         * one.
+         */
         private boolean meetsOther(QueueKey key) {
             if (ownKeys == null || ownKeys.contains(key)) {
                 return false;

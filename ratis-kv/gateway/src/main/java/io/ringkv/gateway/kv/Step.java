@@ -52,7 +52,7 @@ public final class Step<T> {
         return isRead;
     }
 
-    /** What is read of a key.  */
+    /** What is read of a key. */
     public enum Reads {
         NOTHING,
         METADATA,

@@ -124,8 +124,8 @@ public final class Store {
     }
 
     /**
-     * Runs steps as one transaction over any shards, again after a conflict, and returns their results. If a step throws,
-     * nothing is written.
+     * Runs steps as one transaction over any shards, again after a conflict, and returns their results. If a step
+     * throws, nothing is written.
      *
      * @param guard a lock that must still be held; null for none
      */
@@ -148,7 +148,10 @@ public final class Store {
                 .thenApply(Supplier::get);
     }
 
-    /** Like {@link #transact(List, FencingToken, Reservation)}, for steps that use no revisions and so may share a commit with other callers. */
+    /**
+     * Like {@link #transact(List, FencingToken, Reservation)}, for steps that use no revisions and so may share a
+     * commit with other callers.
+     */
     public CompletableFuture<List<byte[]>> transact(
             SharedCommits commits, List<Step<byte[]>> steps, Reservation memory) {
         return commits.transact(login.sender(), steps, memory);
@@ -172,15 +175,18 @@ public final class Store {
         return login.client().count(request);
     }
 
-    /** Deletes the keys with a prefix, not atomically, and completes when that has ended. Needs the rights for all of them. */
+    /**
+     * Deletes the keys with a prefix, not atomically, and completes when that has ended. Needs the rights for all of
+     * them.
+     */
     public CompletableFuture<BulkDeletion> deletePrefix(Bytes prefix, Reservation memory) {
         LimitChecks.checkKeyLength(prefix.size());
         return deletePrefixes(List.of(prefix), memory);
     }
 
     /**
-     * Like {@link #deletePrefix}, for one prefix after the other under one id, and completes with the last deletion. An empty prefix stands for all keys.
-     * Checks all rights first.
+     * Like {@link #deletePrefix}, for one prefix after the other under one id, and completes with the last deletion. An
+     * empty prefix stands for all keys. Checks all rights first.
      */
     public CompletableFuture<BulkDeletion> deletePrefixes(List<Bytes> prefixes, Reservation memory) {
         for (Bytes prefix : prefixes) {
@@ -300,9 +306,9 @@ public final class Store {
     }
 
     /**
-     * Binds an idempotency key to a request in the whole cluster, and returns the options for its write. The shard of the
-     * write alone would not notice a reuse with a key of another shard. So a write that can never change anything is
-     * first sent to a shard that depends only on the idempotency key, with a hash of the request in its condition.
+     * Binds an idempotency key to a request in the whole cluster, and returns the options for its write. The shard of
+     * the write alone would not notice a reuse with a key of another shard. So a write that can never change anything
+     * is first sent to a shard that depends only on the idempotency key, with a hash of the request in its condition.
      */
     private CompletableFuture<WriteOptions> claim(String idempotencyKey, Batch request) {
         if (idempotencyKey.isEmpty() || idempotencyKey.length() > IDEMPOTENCY_KEY_CHARS_MAX) {
@@ -349,7 +355,10 @@ public final class Store {
                         : CompletableFuture.failedFuture(failure));
     }
 
-    /** For feature level 1, which has no transactions: writes if the key has not changed since it was read, or starts again. */
+    /**
+     * For feature level 1, which has no transactions: writes if the key has not changed since it was read, or starts
+     * again.
+     */
     private CompletableFuture<Updated> update(
             Write write, ReadOptions read, Predicate<Optional<KeyValue>> condition, int round) {
         return get(write.key(), read).thenCompose(before -> {

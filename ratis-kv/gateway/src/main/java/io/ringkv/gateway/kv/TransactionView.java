@@ -55,7 +55,10 @@ public final class TransactionView {
     private long writtenBytes;
     private long returnedBytes;
 
-    /** Checked here only for a caller in another's transaction, because the shard would audit a refusal under the other's address. */
+    /**
+     * Checked here only for a caller in another's transaction, because the shard would audit a refusal under the
+     * other's address.
+     */
     private Rights rights = Rights.UNCHECKED;
 
     private boolean needsOwnTransaction;
@@ -232,7 +235,10 @@ public final class TransactionView {
         reserve(0);
     }
 
-    /** When the key expires. A deadline or lease that this transaction has set comes without the remaining time. Needs EXPIRY. */
+    /**
+     * When the key expires. A deadline or lease that this transaction has set comes without the remaining time. Needs
+     * EXPIRY.
+     */
     public KeyExpiry expiry(Bytes key) {
         return expiries.getOrDefault(key, NEVER);
     }

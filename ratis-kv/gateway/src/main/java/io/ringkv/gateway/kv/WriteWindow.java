@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Lets large writes wait in the port, in their order. A shard queues only a few MiB for one client, and the port is one client, so
- * it would otherwise spend its time sending refused writes again. Confined to its event loop.
+ * Lets large writes wait in the port, in their order. A shard queues only a few MiB for one client, and the port is one
+ * client, so it would otherwise spend its time sending refused writes again. Confined to its event loop.
  */
 public final class WriteWindow {
     private static final int SMALL_BYTES = 1 << 10;

@@ -30,8 +30,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The listening sockets of a gateway and their connections. The sockets use an event loop of the process. The connections
- * have loops of their own, whose threads start on first use, so that their load does not delay the process.
+ * The listening sockets of a gateway and their connections. The sockets use an event loop of the process. The
+ * connections have loops of their own, whose threads start on first use, so that their load does not delay the process.
  */
 public final class Acceptor implements AutoCloseable {
 
@@ -93,7 +93,8 @@ public final class Acceptor implements AutoCloseable {
     }
 
     /**
-     * Binds a port without listening on it, so that connections are refused. The caller closes the socket just before {@link #listen}.
+     * Binds a port without listening on it, so that connections are refused. The caller closes the socket just before
+     * {@link #listen}.
      *
      * @throws RingKvException PORT_IN_USE
      */
@@ -147,7 +148,10 @@ public final class Acceptor implements AutoCloseable {
         drain(DRAIN_MILLIS).join();
     }
 
-    /** Closes the ports, and completes when the requests that were read are answered, or after the timeout. Only the first call counts. */
+    /**
+     * Closes the ports, and completes when the requests that were read are answered, or after the timeout. Only the
+     * first call counts.
+     */
     public synchronized CompletableFuture<?> drain(long timeoutMillis) {
         if (drainedAll != null) {
             return drainedAll;

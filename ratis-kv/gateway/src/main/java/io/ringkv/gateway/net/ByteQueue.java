@@ -6,8 +6,9 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * Bytes that wait on the heap, in small pieces. One growing array would take up to three times their size while it is copied. It would also
- * need adjacent free regions of G1, which a heap with many large values can lack although it is half empty. Not thread-safe.
+ * Bytes that wait on the heap, in small pieces. One growing array would take up to three times their size while it is
+ * copied. It would also need adjacent free regions of G1, which a heap with many large values can lack although it is
+ * half empty. Not thread-safe.
  */
 final class ByteQueue {
     static final int PIECE_BYTES = 64 << 10;

@@ -40,10 +40,15 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
     /** Input that is buffered while earlier requests run. */
     private static final int READ_AHEAD_BYTES = 64 << 10;
 
-    /** The protocol sees this much of the waiting input at once, so that it can combine pipelined commands into a full batch. */
+    /**
+     * The protocol sees this much of the waiting input at once, so that it can combine pipelined commands into a full
+     * batch.
+     */
     private static final int REFILL_BYTES = 256 << 10;
 
-    /** A client that has filled the input buffer and takes no reply for this long is waiting for the gateway to read. */
+    /**
+     * A client that has filled the input buffer and takes no reply for this long is waiting for the gateway to read.
+     */
     private static final int DEADLOCK_SECONDS = 2;
 
     static final AttributeKey<Caller> USER = AttributeKey.valueOf(GatewayConnection.class, "user");

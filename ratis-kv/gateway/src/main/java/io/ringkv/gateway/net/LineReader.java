@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Splits the input of a connection into lines of text.
  *
- * <p>A web page can make a browser send an HTTP request or a TLS handshake to any port, with lines of its choice further
- * down. Their first line therefore ends the connection.
+ * <p>A web page can make a browser send an HTTP request or a TLS handshake to any port, with lines of its choice
+ * further down. Their first line therefore ends the connection.
  */
 public final class LineReader {
     private static final Pattern HTTP_REQUEST = Pattern.compile("[A-Za-z]+ [/*]\\S* HTTP/[0-9.]+");

@@ -13,7 +13,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The connections of one port, and each user's share of them. Thread-safe; each call comes from the loop of its channel. */
+/**
+ * The connections of one port, and each user's share of them. Thread-safe; each call comes from the loop of its
+ * channel.
+ */
 public final class PortConnections {
     private static final AttributeKey<PortConnections> PORT = AttributeKey.valueOf(PortConnections.class, "port");
 

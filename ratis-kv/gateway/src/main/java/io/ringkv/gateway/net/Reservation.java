@@ -13,12 +13,18 @@ public interface Reservation {
      */
     void need(long bytes);
 
-    /** Whether the connection is closed, so that nobody gets the reply. The end of its input is not enough. Any thread may ask. */
+    /**
+     * Whether the connection is closed, so that nobody gets the reply. The end of its input is not enough. Any thread
+     * may ask.
+     */
     default boolean isAbandoned() {
         return false;
     }
 
-    /** Lets the call hold more bytes if they are available. Unlike with {@link #need}, a refusal does not affect the call. */
+    /**
+     * Lets the call hold more bytes if they are available. Unlike with {@link #need}, a refusal does not affect the
+     * call.
+     */
     default boolean tryAdd(long bytes) {
         return true;
     }

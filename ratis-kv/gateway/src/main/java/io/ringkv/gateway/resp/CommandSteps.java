@@ -21,7 +21,10 @@ final class CommandSteps {
 
     private CommandSteps() {}
 
-    /** Returns null for any other command. As in Redis, an error of one command does not stop the others of its transaction. */
+    /**
+     * Returns null for any other command. As in Redis, an error of one command does not stop the others of its
+     * transaction.
+     */
     static @Nullable Step<byte[]> of(Command command, Resp resp, Ttls ttls) {
         Step<byte[]> step = parse(command, resp, ttls);
         if (step == null) {

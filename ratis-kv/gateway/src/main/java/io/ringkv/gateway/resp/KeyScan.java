@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The commands that go through all keys of a database: SCAN, KEYS, DBSIZE and FLUSHDB.
  *
- * <p>Clients hold a cursor in a 64-bit or even a floating-point number, which is too small for a key. So the cursor is a
- * 53-bit hash of the next key, and the keys of recent cursors are cached. An unknown cursor, such as one from another
+ * <p>Clients hold a cursor in a 64-bit or even a floating-point number, which is too small for a key. So the cursor is
+ * a 53-bit hash of the next key, and the keys of recent cursors are cached. An unknown cursor, such as one from another
  * process, is found by hashing the keys from the beginning. If its key was deleted, the scan starts again: SCAN may
  * return a key twice, but must not miss one.
  *
@@ -117,7 +117,10 @@ final class KeyScan {
         return memory -> store.deletePrefixes(prefixes, memory).thenApply(deleted -> Resp.OK);
     }
 
-    /** Leaves out an unmapped database that the user may not write, so that a user with rights on the mapped ones can flush those. */
+    /**
+     * Leaves out an unmapped database that the user may not write, so that a user with rights on the mapped ones can
+     * flush those.
+     */
     private List<Bytes> prefixesOfAll(RespConfig config) {
         Rights rights = login.require("RESP FLUSHALL");
         List<Bytes> prefixes = new ArrayList<>();

@@ -20,8 +20,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The watched keys and the queued commands of one connection. None of its calls names keys, so each runs after all earlier
- * commands, and the next command is read only after it.
+ * The watched keys and the queued commands of one connection. None of its calls names keys, so each runs after all
+ * earlier commands, and the next command is read only after it.
  */
 final class MultiExec {
     private static final int QUEUE_BYTES_MAX = 12 << 20;

@@ -22,11 +22,13 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the commands of one connection take effect in order, without a round trip for each. The commands on keys that have arrived
- * together run as one transaction. If that is refused, they run one by one, so that each gets its own result.
+ * Lets the commands of one connection take effect in order, without a round trip for each. The commands on keys that
+ * have arrived together run as one transaction. If that is refused, they run one by one, so that each gets its own
+ * result.
  *
- * <p>Invariant: every call runs alone, and the next command is read only after it. All commands of a batch have arrived before its
- * transaction starts, and none is answered before it ends, so they take effect at its instant, one after the other.
+ * <p>Invariant: every call runs alone, and the next command is read only after it. All commands of a batch have arrived
+ * before its transaction starts, and none is answered before it ends, so they take effect at its instant, one after the
+ * other.
  */
 final class OrderedCommands {
     /** Fewer commands are not worth the round trips of a transaction, nor its conflicts. */

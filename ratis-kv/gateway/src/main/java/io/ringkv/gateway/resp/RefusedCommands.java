@@ -8,7 +8,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Counts the commands that a Redis port refuses. Many libraries ignore an error reply, so the operator has to be told. Thread-safe. */
+/**
+ * Counts the commands that a Redis port refuses. Many libraries ignore an error reply, so the operator has to be told.
+ * Thread-safe.
+ */
 public final class RefusedCommands {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedCommands.class);
 

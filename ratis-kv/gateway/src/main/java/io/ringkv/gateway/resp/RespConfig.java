@@ -91,7 +91,10 @@ public record RespConfig(boolean ordered, Map<Long, String> databases, boolean a
                         all.withStart(Bytes.wrap(KeyRanges.after(UNMAPPED_BYTES.toByteArray()))));
     }
 
-    /** Whether a key of the cluster belongs to the database with this prefix, and not to an unmapped one that lies within it. */
+    /**
+     * Whether a key of the cluster belongs to the database with this prefix, and not to an unmapped one that lies
+     * within it.
+     */
     static boolean belongsTo(Bytes prefix, Bytes key) {
         return prefix.startsWith(UNMAPPED_BYTES) || !key.startsWith(UNMAPPED_BYTES);
     }

@@ -20,8 +20,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * EVAL, EVALSHA and SCRIPT, with the cached scripts of a port. A script is one step of a transaction, and its commands are further
- * steps of the same one. Thread-safe.
+ * EVAL, EVALSHA and SCRIPT, with the cached scripts of a port. A script is one step of a transaction, and its commands
+ * are further steps of the same one. Thread-safe.
  */
 final class Scripts {
     private static final int SCRIPT_BYTES_MAX = 256 << 10;

@@ -9,7 +9,10 @@ import java.math.RoundingMode;
 import java.util.Arrays;
 import java.util.regex.Pattern;
 
-/** The commands that compute with the bytes of a value. An absent key counts as empty, and a changed key keeps its expiry. */
+/**
+ * The commands that compute with the bytes of a value. An absent key counts as empty, and a changed key keeps its
+ * expiry.
+ */
 final class ValueSteps {
     private static final Pattern DECIMAL =
             Pattern.compile("[-+]?([0-9]{1,400}(\\.[0-9]{0,400})?|\\.[0-9]{1,400})([eE][-+]?[0-9]{1,3})?");

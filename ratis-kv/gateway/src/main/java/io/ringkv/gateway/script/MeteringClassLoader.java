@@ -15,9 +15,9 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 
 /**
- * Loads LuaJ, and the code that uses it, with calls to {@link ScriptThread} in every method, loop and array allocation. LuaJ's own
- * hook counts only Lua instructions, but one call of {@code string.find} or {@code string.rep} can take any time or memory. It also
- * replaces the methods of LuaJ that give wrong results.
+ * Loads LuaJ, and the code that uses it, with calls to {@link ScriptThread} in every method, loop and array allocation.
+ * LuaJ's own hook counts only Lua instructions, but one call of {@code string.find} or {@code string.rep} can take any
+ * time or memory. It also replaces the methods of LuaJ that give wrong results.
  */
 final class MeteringClassLoader extends ClassLoader {
     private static final String GLUE = MeteringClassLoader.class.getPackageName() + ".lua.";
@@ -25,7 +25,10 @@ final class MeteringClassLoader extends ClassLoader {
 
     private static final String CORRECTIONS = GLUE.replace('.', '/') + "LuaCorrections";
 
-    /** The methods of LuaJ that are replaced, each with the name of its replacement, which takes the receiver as its first argument. */
+    /**
+     * The methods of LuaJ that are replaced, each with the name of its replacement, which takes the receiver as its
+     * first argument.
+     */
     private static final Map<String, String> REPLACED = Map.of(
             "LuaDouble.tojstring()Ljava/lang/String;", "tojstring",
             "LuaString.scannumber()D", "scannumber",

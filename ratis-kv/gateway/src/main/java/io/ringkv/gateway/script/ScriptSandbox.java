@@ -17,8 +17,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs scripts on threads of their own, so that none delays the event loop. The threads take turns on half of the cores, and share
- * one memory budget. The interpreter is loaded with the first script. Thread-safe.
+ * Runs scripts on threads of their own, so that none delays the event loop. The threads take turns on half of the
+ * cores, and share one memory budget. The interpreter is loaded with the first script. Thread-safe.
  */
 public final class ScriptSandbox implements AutoCloseable {
 

@@ -18,9 +18,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A thread that meters its script. {@link MeteringClassLoader} makes the interpreter call {@link #step} and {@link #allocate}.
+ * A thread that meters its script. {@link MeteringClassLoader} makes the interpreter call {@link #step} and
+ * {@link #allocate}.
  *
- * <p>Invariant: once a script has been stopped, every further step throws, so it can neither catch the failure nor return a result.
+ * <p>Invariant: once a script has been stopped, every further step throws, so it can neither catch the failure nor
+ * return a result.
  */
 public final class ScriptThread extends ForkJoinWorkerThread {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();

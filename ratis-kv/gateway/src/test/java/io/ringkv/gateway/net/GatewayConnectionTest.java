@@ -25,7 +25,9 @@ class GatewayConnectionTest {
     private final Map<String, CompletableFuture<byte[]>> running = new HashMap<>();
     private final PortMemory memory = new PortMemory(8 * MIB / 7 * 8 + 8);
 
-    /** A request is two characters: its key, or * for none, and a number. One that begins with L lasts until a line end. */
+    /**
+     * A request is two characters: its key, or * for none, and a number. One that begins with L lasts until a line end.
+     */
     private final class Pairs implements Protocol {
         @Override
         public @Nullable GatewayCall next(ByteBuf input, boolean ended) {

@@ -91,7 +91,10 @@ class ScriptSandboxTest {
         assertThat(run("return x")).contains("nonexistent global variable 'x'");
     }
 
-    /** The lexer looks up keywords under a lock that all scripts share. The clock ends about every second turn that is checked. */
+    /**
+     * The lexer looks up keywords under a lock that all scripts share. The clock ends about every second turn that is
+     * checked.
+     */
     @Test
     void takesTurnsWithoutADeadlockWhileItIsCompiled() {
         Random random = new Random(1);

@@ -41,7 +41,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Kills and pauses {@code backup follow} during a run, and turns the points of its archive into operations of the history. Used once. */
+/**
+ * Kills and pauses {@code backup follow} during a run, and turns the points of its archive into operations of the
+ * history. Used once.
+ */
 public final class ArchiveRun implements Sidecar, AutoCloseable {
     private static final long POLL_MILLIS = 500;
     private static final Duration RETAIN_TIMEOUT = Duration.ofSeconds(2);
@@ -132,7 +135,10 @@ public final class ArchiveRun implements Sidecar, AutoCloseable {
         }
     }
 
-    /** The points come from the replicas' feeds, and are compared with the history. Without that, a comparison only fails. */
+    /**
+     * The points come from the replicas' feeds, and are compared with the history. Without that, a comparison only
+     * fails.
+     */
     private void keepHistory() {
         CompletableFuture.allOf(cluster.map().shards().stream()
                         .map(shard -> cluster.call(
@@ -230,7 +236,10 @@ public final class ArchiveRun implements Sidecar, AutoCloseable {
         check(Function.COMPARE_POINT, point, backup -> Records.compareWithCut(backup, cluster));
     }
 
-    /** The lab loses no file, so a point that is refused is a violation. A cluster that cannot be read only fails the operation. */
+    /**
+     * The lab loses no file, so a point that is refused is a violation. A cluster that cannot be read only fails the
+     * operation.
+     */
     private void check(Function function, Archive.Listed point, Comparison comparison) throws InterruptedException {
         Instant start = follow.now();
         String difference;
@@ -260,7 +269,10 @@ public final class ArchiveRun implements Sidecar, AutoCloseable {
         }
     }
 
-    /** A cut pauses writes after it has sent its last HOLD. The point's time was read after the cut, in whole milliseconds. */
+    /**
+     * A cut pauses writes after it has sent its last HOLD. The point's time was read after the cut, in whole
+     * milliseconds.
+     */
     private String addReads(Backup point, Workload workload) throws IOException {
         ByteString prefix = ByteString.copyFromUtf8(new KeySpace(plan.name()).prefix());
         TreeMap<String, Datum> state = new TreeMap<>();

@@ -23,12 +23,18 @@ public final class FollowProcess {
     private final Path log;
     private final ProcessBuilder builder;
 
-    /** Its clock is this plus {@link System#nanoTime}, which all processes of a machine share, so no step of the wall clock misplaces a point. */
+    /**
+     * Its clock is this plus {@link System#nanoTime}, which all processes of a machine share, so no step of the wall
+     * clock misplaces a point.
+     */
     private final Instant origin = Instant.now().minusNanos(System.nanoTime());
 
     private @Nullable Process process;
 
-    /** @param main takes the arguments, and then the archive, the file for the times of cuts, the interval and the origin of the clock */
+    /**
+     * @param main takes the arguments, and then the archive, the file for the times of cuts, the interval and the
+     *     origin of the clock
+     */
     public FollowProcess(
             Path run, Class<?> main, List<String> arguments, Optional<TlsOptions> tls, Duration pointEvery) {
         this.archive = run.resolve("archive").toAbsolutePath();

@@ -25,7 +25,10 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** The revision and digest of each key, from a point or a cluster. It scans with its own code, so it shares no bug with a backup's scan. */
+/**
+ * The revision and digest of each key, from a point or a cluster. It scans with its own code, so it shares no bug with
+ * a backup's scan.
+ */
 final class Records {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -36,7 +39,10 @@ final class Records {
         this.isCompared = isCompared;
     }
 
-    /** Compares a point with the cluster at the point's revisions. Returns the difference in words; empty if there is none. */
+    /**
+     * Compares a point with the cluster at the point's revisions. Returns the difference in words; empty if there is
+     * none.
+     */
     static String compareWithCut(Backup point, Shards cluster) {
         Records found = new Records(entry -> true);
         point.manifest()

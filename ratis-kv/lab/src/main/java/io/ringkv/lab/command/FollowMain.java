@@ -22,7 +22,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 
-/** The process of {@code lab run --archive}: {@code backup follow} on the lab's clock, which notes when its cuts begin, and can be sabotaged. */
+/**
+ * The process of {@code lab run --archive}: {@code backup follow} on the lab's clock, which notes when its cuts begin,
+ * and can be sabotaged.
+ */
 public final class FollowMain implements FollowEvents {
     private FollowMain() {}
 

@@ -91,8 +91,8 @@ final class HtmlReport {
     }
 
     /**
-     * Samples, from the beginning to the end, of the operations that were quick, that took long, and that did not succeed: time,
-     * latency, function, outcome.
+     * Samples, from the beginning to the end, of the operations that were quick, that took long, and that did not
+     * succeed: time, latency, function, outcome.
      */
     private static List<Object> points(RunResult result) {
         double slowNanos = result.figures().percentileMillis(99) * 1e6;

@@ -29,9 +29,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Flips a bit in a user's record on each replica of a shard, in its store and its snapshots. It prefers the keys that change most often.
+ * Flips a bit in a user's record on each replica of a shard, in its store and its snapshots. It prefers the keys that
+ * change most often.
  *
- * <p>Invariant: no key is unreadable on two replicas. A replica stays intact if its tables have too few blocks for that.
+ * <p>Invariant: no key is unreadable on two replicas. A replica stays intact if its tables have too few blocks for
+ * that.
  */
 public final class BlockDamage {
     /** Each attempt reads the replica's tables, while all servers are down. */
@@ -64,7 +66,9 @@ public final class BlockDamage {
 
     private BlockDamage() {}
 
-    /** Damages the replicas of a group in the data directories of stopped servers, and returns how many it has damaged. */
+    /**
+     * Damages the replicas of a group in the data directories of stopped servers, and returns how many it has damaged.
+     */
     public static int apply(GroupId group, List<Path> dataDirectories) throws IOException {
         List<List<Path>> replicas = new ArrayList<>();
         for (Path data : dataDirectories) {

@@ -66,8 +66,8 @@ public enum Damage {
     }
 
     /**
-     * Chooses a file below a directory: first among the kinds of files that there are, then among those of the kind. Files
-     * are of the same kind if their paths differ in numbers and identifiers only. Null if there is none.
+     * Chooses a file below a directory: first among the kinds of files that there are, then among those of the kind.
+     * Files are of the same kind if their paths differ in numbers and identifiers only. Null if there is none.
      */
     public static @Nullable Path choose(Path directory, SplittableRandom random) throws IOException {
         Map<String, List<Path>> kinds = new TreeMap<>();

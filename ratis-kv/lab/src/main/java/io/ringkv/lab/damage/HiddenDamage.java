@@ -23,8 +23,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.BiPredicate;
 
 /**
- * Brings damaged tables to light. A replica reports that it is healthy until a read meets its damage, and only then repairs
- * itself. Used by one thread.
+ * Brings damaged tables to light. A replica reports that it is healthy until a read meets its damage, and only then
+ * repairs itself. Used by one thread.
  */
 public final class HiddenDamage {
     private static final Duration PAGE_TIMEOUT = Duration.ofSeconds(5);
@@ -47,7 +47,9 @@ public final class HiddenDamage {
         intact.clear();
     }
 
-    /** Has the suspected replicas read all their native keys, and returns whether none is left. Call it until it does. */
+    /**
+     * Has the suspected replicas read all their native keys, and returns whether none is left. Call it until it does.
+     */
     public boolean isGone() {
         if (!isSuspected) {
             return true;

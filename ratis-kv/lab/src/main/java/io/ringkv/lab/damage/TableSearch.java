@@ -9,11 +9,17 @@ import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Finds the place in a table at which damage hits a certain record. A search of the file's bytes would miss compressed blocks. */
+/**
+ * Finds the place in a table at which damage hits a certain record. A search of the file's bytes would miss compressed
+ * blocks.
+ */
 public final class TableSearch {
     private TableSearch() {}
 
-    /** The offset of the first readable block in which a key and its record, joined, contain these bytes; -1 if there is none. */
+    /**
+     * The offset of the first readable block in which a key and its record, joined, contain these bytes; -1 if there is
+     * none.
+     */
     public static long offsetOf(Path table, byte[] wanted) throws IOException {
         try {
             ShardStore store = new MapDbStoreProvider(MapDbOptions.DEFAULTS).open(table);

@@ -16,7 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Runs one call of the real client, stops some of its requests, and lets the calling thread act meanwhile. Used once. */
+/**
+ * Runs one call of the real client, stops some of its requests, and lets the calling thread act meanwhile. Used once.
+ */
 public final class Gates {
     private record Gate(
             Predicate<OperationRequest> stops,
@@ -27,7 +29,10 @@ public final class Gates {
     private final List<Gate> gates = new ArrayList<>();
     private final Queue<CompletableFuture<?>> sent = new ConcurrentLinkedQueue<>();
 
-    /** Adds a gate, which opens after the earlier ones and stays open. Its action runs once all requests that passed are answered. */
+    /**
+     * Adds a gate, which opens after the earlier ones and stays open. Its action runs once all requests that passed are
+     * answered.
+     */
     public Gates before(Predicate<OperationRequest> stops, Runnable meanwhile) {
         gates.add(new Gate(stops, meanwhile, new CompletableFuture<>(), new CompletableFuture<>()));
         return this;

@@ -37,8 +37,8 @@ public record KeySpace(String run) {
     }
 
     /**
-     * The key of the store for a register or counter. What follows a dot in the name does not decide where it lies: the part
-     * in braces does, as if it were the whole key.
+     * The key of the store for a register or counter. What follows a dot in the name does not decide where it lies: the
+     * part in braces does, as if it were the whole key.
      */
     public Bytes key(String name) {
         int dot = name.indexOf('.');
@@ -57,7 +57,9 @@ public record KeySpace(String run) {
         return Bytes.utf8(prefix() + name + "/");
     }
 
-    /** The key of a member of a group; all members lie on one shard, and so do those of groups that differ after a dot. */
+    /**
+     * The key of a member of a group; all members lie on one shard, and so do those of groups that differ after a dot.
+     */
     public Bytes member(String group, int number) {
         int dot = group.indexOf('.');
         String begin = dot < 0 ? group : group.substring(0, dot);

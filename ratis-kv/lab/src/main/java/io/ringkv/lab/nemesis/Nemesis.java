@@ -158,7 +158,9 @@ public final class Nemesis implements FaultInjector {
         }
     }
 
-    /** A shard has no majority if one replica meets the damage of an earlier fault while the server of another is down. */
+    /**
+     * A shard has no majority if one replica meets the damage of an earlier fault while the server of another is down.
+     */
     private boolean awaitRepairs() throws IOException, InterruptedException {
         return members.await(damage::isGone, HEALING, () -> stop);
     }

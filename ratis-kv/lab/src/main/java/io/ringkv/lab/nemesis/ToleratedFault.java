@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * A fault under which calls must keep succeeding at normal latency. That holds only if it is the cluster's only fault and
- * the other servers are a majority, so it waits for a healthy cluster of at least three.
+ * A fault under which calls must keep succeeding at normal latency. That holds only if it is the cluster's only fault
+ * and the other servers are a majority, so it waits for a healthy cluster of at least three.
  */
 final class ToleratedFault implements FaultAction {
     private static final Duration HEALING = Duration.ofSeconds(90);

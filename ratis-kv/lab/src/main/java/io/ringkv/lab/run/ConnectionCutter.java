@@ -47,7 +47,10 @@ final class ConnectionCutter implements AutoCloseable {
         return cuts.get();
     }
 
-    /** An operation is cut only once while it is slow. Then it gets time, because one that takes longer than the pauses would never end. */
+    /**
+     * An operation is cut only once while it is slow. Then it gets time, because one that takes longer than the pauses
+     * would never end.
+     */
     static boolean isDue(Set<Long> slow, Set<Long> cutWhileSlow) {
         return Collections.disjoint(slow, cutWhileSlow);
     }

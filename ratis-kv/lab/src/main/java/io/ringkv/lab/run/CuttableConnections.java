@@ -40,8 +40,8 @@ final class CuttableConnections {
     }
 
     /**
-     * Cuts all connections. The clients notice it, but not what the other side did of what it was asked for: answers that are
-     * under way are lost.
+     * Cuts all connections. The clients notice it, but not what the other side did of what it was asked for: answers
+     * that are under way are lost.
      *
      * @return how many
      */

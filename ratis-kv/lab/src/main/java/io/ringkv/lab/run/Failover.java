@@ -29,7 +29,9 @@ public final class Failover {
     private static final long HIGHEST_NANOS = TimeUnit.MINUTES.toNanos(10);
     private static final int DIGITS = 3;
 
-    /** What was under way when the leader died may still be answered. Later gaps have other causes, such as its return. */
+    /**
+     * What was under way when the leader died may still be answered. Later gaps have other causes, such as its return.
+     */
     private static final long BEGINS_WITHIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** No election finishes sooner. The leader is observed with about the same delay. */

@@ -4,7 +4,10 @@ import java.util.List;
 
 /** Injects faults into the cluster during a run. */
 public interface FaultInjector {
-    /** Says, before the start, that the callers send a call again if its server ends, so that a restart need not fail any. */
+    /**
+     * Says, before the start, that the callers send a call again if its server ends, so that a restart need not fail
+     * any.
+     */
     default void expectRetries() {}
 
     /** Begins; returns at once. What is done is added to the record. */

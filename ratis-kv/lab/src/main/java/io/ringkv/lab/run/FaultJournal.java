@@ -13,8 +13,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a lab without a nemesis which faults other labs have injected into its cluster during its run. Each event is a line in the
- * cluster's directory: the wall-clock time in milliseconds, the kind of fault and its words, separated by tabs. Used by one thread.
+ * Tells a lab without a nemesis which faults other labs have injected into its cluster during its run. Each event is a
+ * line in the cluster's directory: the wall-clock time in milliseconds, the kind of fault and its words, separated by
+ * tabs. Used by one thread.
  */
 public final class FaultJournal implements FaultInjector {
     private static final String FILE = "faults.tsv";

@@ -40,7 +40,10 @@ public final class LabRun {
     private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
     private static final Duration RECOVERY_TIMEOUT_AFTER_VIOLATION = Duration.ofSeconds(3);
 
-    /** A violation among the replicas decides the verdict. The load still runs this long, so that the history can show what clients saw. */
+    /**
+     * A violation among the replicas decides the verdict. The load still runs this long, so that the history can show
+     * what clients saw.
+     */
     private static final int VIOLATED_SECONDS_MIN = 30;
 
     private static final long MEAN_CUT_MILLIS = 500;

@@ -58,8 +58,8 @@ public final class Load implements AutoCloseable {
     }
 
     /**
-     * Does one operation after the other, each until it succeeds. When time is over, those that are left are tried once,
-     * as long as that does not take as much time again.
+     * Does one operation after the other, each until it succeeds. When time is over, those that are left are tried
+     * once, as long as that does not take as much time again.
      *
      * @return what is left undone, in words; empty if nothing is
      */
@@ -138,7 +138,9 @@ public final class Load implements AutoCloseable {
                 new SecondCaller(caller + 1));
     }
 
-    /** Performs the operations that a caller puts into the middle of its own. Takes a process number only if it is used. */
+    /**
+     * Performs the operations that a caller puts into the middle of its own. Takes a process number only if it is used.
+     */
     private final class SecondCaller implements Consumer<WorkloadCall> {
         private final int number;
         private @Nullable LoadCaller caller;

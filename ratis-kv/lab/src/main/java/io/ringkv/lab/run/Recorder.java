@@ -72,7 +72,9 @@ public final class Recorder {
         return History.ofTimed(all, List.copyOf(faults));
     }
 
-    /** What one caller does. Used by one thread at a time, but for copying. Its lock is its own, and orders no callers. */
+    /**
+     * What one caller does. Used by one thread at a time, but for copying. Its lock is its own, and orders no callers.
+     */
     final class Log {
         private final List<Operation> operations = new ArrayList<>();
         private @Nullable Operation open;

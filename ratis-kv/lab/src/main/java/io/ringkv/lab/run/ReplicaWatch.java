@@ -113,7 +113,10 @@ final class ReplicaWatch {
         return HexFormat.of().formatHex(digest.toByteArray());
     }
 
-    /** Whether replicas have differed, or voters have changed against the rules. Nothing that follows changes the verdict. */
+    /**
+     * Whether replicas have differed, or voters have changed against the rules. Nothing that follows changes the
+     * verdict.
+     */
     synchronized boolean hasSeenViolation() {
         return !breaches.isEmpty() || !differences.isEmpty();
     }

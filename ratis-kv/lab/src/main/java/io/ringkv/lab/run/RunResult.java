@@ -96,7 +96,10 @@ public record RunResult(
                 doubts);
     }
 
-    /** How often a shard got another leader, for whatever reason. A new manager does not know any at first: that is no change. */
+    /**
+     * How often a shard got another leader, for whatever reason. A new manager does not know any at first: that is no
+     * change.
+     */
     public long leaderChanges() {
         Map<Integer, String> last = new HashMap<>();
         long changes = 0;

@@ -88,7 +88,10 @@ public final class DelayingParts implements ServerParts {
             deliver(told);
         }
 
-        /** One earlier instruction per group and heartbeat, newest first: a server drops what comes while it obeys another. */
+        /**
+         * One earlier instruction per group and heartbeat, newest first: a server drops what comes while it obeys
+         * another.
+         */
         @Override
         public List<ReplicaReport> reports() {
             present = delivery.get();

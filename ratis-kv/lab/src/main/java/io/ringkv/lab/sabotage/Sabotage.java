@@ -558,12 +558,17 @@ public enum Sabotage {
         return runs(WorkloadKind.RANGES, "none", 30).withRate(60);
     }
 
-    /** The first kill can come before any snapshot, and on a slow machine its restart can take a minute. The run ends once replicas differ. */
+    /**
+     * The first kill can come before any snapshot, and on a slow machine its restart can take a minute. The run ends
+     * once replicas differ.
+     */
     private static StandardRun killsAfterSnapshots(WorkloadKind workload) {
         return runs(workload, "kill", 180);
     }
 
-    /** Replicas need a server to move to, and get there sooner under little load. The run ends when it has seen enough. */
+    /**
+     * Replicas need a server to move to, and get there sooner under little load. The run ends when it has seen enough.
+     */
     private static StandardRun moves(String nemesis) {
         return runs(REGISTER, nemesis, 240).withServers(4).withRate(20);
     }

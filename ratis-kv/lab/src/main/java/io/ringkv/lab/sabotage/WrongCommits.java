@@ -57,7 +57,9 @@ final class WrongCommits {
         });
     }
 
-    /** DECIDE answers "abort" without abandoning the sequence number, because it is given a session that does not exist. */
+    /**
+     * DECIDE answers "abort" without abandoning the sequence number, because it is given a session that does not exist.
+     */
     static EntryRule withDecideAsRead(ShardReader reader) {
         return EntryRule.changing(Opcode.DECIDE, operation -> {
             DecideOp.Builder decide = Protobuf.body(DecideOp.parser(), operation).toBuilder();
@@ -69,7 +71,9 @@ final class WrongCommits {
         });
     }
 
-    /** A client that aborts the parts when the home is slow to answer its TXN. Affects only commits made step by step. */
+    /**
+     * A client that aborts the parts when the home is slow to answer its TXN. Affects only commits made step by step.
+     */
     static RingKvClient abortingInDoubt(RingKvClient real) {
         return new ImpatientClient(real);
     }

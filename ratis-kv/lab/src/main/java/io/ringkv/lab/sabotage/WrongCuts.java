@@ -13,7 +13,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Sabotages of the cuts of {@code backup follow}. Its points still equal each shard at its revision, so only the history shows them. */
+/**
+ * Sabotages of the cuts of {@code backup follow}. Its points still equal each shard at its revision, so only the
+ * history shows them.
+ */
 final class WrongCuts {
     private static final Executor BETWEEN_SHARDS = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
 
@@ -55,7 +58,10 @@ final class WrongCuts {
         return Protobuf.stored(HoldOp.parser(), request.body().toByteArray());
     }
 
-    /** A shard refuses a CUT while it has parts. So this waits, but then takes the revision of the hold, at which the shard had them. */
+    /**
+     * A shard refuses a CUT while it has parts. So this waits, but then takes the revision of the hold, at which the
+     * shard had them.
+     */
     static ShardCalls.Interceptor withoutDraining() {
         Map<OperationRequest.Target, Long> undrained = new ConcurrentHashMap<>();
         return (request, send) -> send.apply(request).thenApply(reply -> {

@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
 /** Sabotages that delete keys which have not expired. */
 final class WrongExpiry {
     /**
-     * After this time, an unanswered lookup of leases counts as "no leases". Two such timeouts must fit into an election: the
-     * first makes the leader look up its leases, and the second ends them.
+     * After this time, an unanswered lookup of leases counts as "no leases". Two such timeouts must fit into an
+     * election: the first makes the leader look up its leases, and the second ends them.
      */
     private static final long SILENCE_MILLIS = 200;
 

@@ -36,8 +36,8 @@ final class WrongIsolation {
     private WrongIsolation() {}
 
     /**
-     * PREPARE validates its reads and leaves them unlocked. Only the first operation of an entry is changed, because the
-     * reader shows the state before the entry, and the validation must stay correct.
+     * PREPARE validates its reads and leaves them unlocked. Only the first operation of an entry is changed, because
+     * the reader shows the state before the entry, and the validation must stay correct.
      */
     static EntryRule withUnlockedReads(ShardReader reader) {
         return (place, to) -> {
@@ -62,8 +62,8 @@ final class WrongIsolation {
     }
 
     /**
-     * The shared locks of read-only transactions stop other transactions, but no plain write. They are taken on a shadow
-     * of each key, which every transaction that writes the key deletes.
+     * The shared locks of read-only transactions stop other transactions, but no plain write. They are taken on a
+     * shadow of each key, which every transaction that writes the key deletes.
      */
     static EntryRule withWritesPastSharedLocks() {
         return (place, to) -> {

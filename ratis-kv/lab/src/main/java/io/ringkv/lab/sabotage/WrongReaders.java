@@ -109,7 +109,10 @@ final class WrongReaders {
         });
     }
 
-    /** A shard that was not asked for its revision is not asked to confirm either. The parent of a split keeps its last token. */
+    /**
+     * A shard that was not asked for its revision is not asked to confirm either. The parent of a split keeps its last
+     * token.
+     */
     static Interceptor confirmingOnlyAtTheParent() {
         Set<List<Object>> asked = ConcurrentHashMap.newKeySet();
         return (request, send) -> {

@@ -32,7 +32,10 @@ final class WrongReads {
         });
     }
 
-    /** A read is content with the answer of a round that began up to 5 s before it: a lease that outlasts the leadership. */
+    /**
+     * A read is content with the answer of a round that began up to 5 s before it: a lease that outlasts the
+     * leadership.
+     */
     static ServerParts withEarlierRound() {
         return behind(real -> new BarrierAround(real) {
             private final Map<GroupId, Long> rounds = new ConcurrentHashMap<>();

@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/** Sabotages that break one rule of scans in transactions. Each changes the checks of TXN and PREPARE before they are applied. */
+/**
+ * Sabotages that break one rule of scans in transactions. Each changes the checks of TXN and PREPARE before they are
+ * applied.
+ */
 final class WrongSpans {
     private final ShardReader reader;
     private final boolean prepares;

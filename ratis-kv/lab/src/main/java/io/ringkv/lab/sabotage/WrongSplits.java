@@ -152,7 +152,10 @@ final class WrongSplits {
         };
     }
 
-    /** Only RETAIN, with which a watch starts, checks the range. A parent goes on reporting progress for its child's half. */
+    /**
+     * Only RETAIN, with which a watch starts, checks the range. A parent goes on reporting progress for its child's
+     * half.
+     */
     static ShardReader withoutRangeCheckOfPages(ShardReader real) {
         return new ForwardingReader(real) {
             @Override

@@ -169,8 +169,8 @@ public final class ScheduleShrinker {
     }
 
     /**
-     * How much longer a fault may take than planned, as it is undone: that moves those that follow, and the load must not end
-     * before them.
+     * How much longer a fault may take than planned, as it is undone: that moves those that follow, and the load must
+     * not end before them.
      */
     private static long delayMillis(FaultKind kind) {
         return switch (kind) {

@@ -36,8 +36,8 @@ import java.util.stream.Stream;
  * A workload that reads lists and appends unique elements to them, in transactions and with plain operations. Both are
  * recorded as transactions, because they must fit into one serial order.
  *
- * <p>The lists come in groups that lie on one shard, so that a multi-get and a batch of a group are atomic. Every
- * read records a whole list, so a group is replaced by a new generation after a few appends.
+ * <p>The lists come in groups that lie on one shard, so that a multi-get and a batch of a group are atomic. Every read
+ * records a whole list, so a group is replaced by a new generation after a few appends.
  *
  * <p>Every fourth caller provokes plain operations that meet the lock of a transaction ({@link Interleavings}).
  */
@@ -340,8 +340,8 @@ final class AppendWorkload implements Workload {
         }
 
         /**
-         * A multi-get meets the lock of a transaction that is then aborted, and after it the lock of an acknowledged one. Both
-         * are prepared first, because a waiting multi-get keeps later transactions from its keys.
+         * A multi-get meets the lock of a transaction that is then aborted, and after it the lock of an acknowledged
+         * one. Both are prepared first, because a waiting multi-get keeps later transactions from its keys.
          */
         private Map<Bytes, KeyValue> multiGetPastTwoLocks(String home, String group, Access access) {
             List<MicroOperation> reads = groupReads(group);
@@ -360,8 +360,8 @@ final class AppendWorkload implements Workload {
         }
 
         /**
-         * A plain write appends to a list that a prepared transaction has read as empty. The write must wait until the shard
-         * has aborted the part, and then the TXN is refused.
+         * A plain write appends to a list that a prepared transaction has read as empty. The write must wait until the
+         * shard has aborted the part, and then the TXN is refused.
          */
         private Map<Bytes, KeyValue> writeBetweenPrepareAndCommit(String home, String group, Access access) {
             MicroOperation read = groupReads(group).get(0);

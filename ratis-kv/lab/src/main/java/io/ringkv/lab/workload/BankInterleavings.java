@@ -28,8 +28,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * A caller of {@link BankWorkload} that produces, in turn, three interleavings that are too rare to wait for. It has banks
- * of its own, so it does not depend on the throughput or on what other callers do. Used by one thread.
+ * A caller of {@link BankWorkload} that produces, in turn, three interleavings that are too rare to wait for. It has
+ * banks of its own, so it does not depend on the throughput or on what other callers do. Used by one thread.
  */
 final class BankInterleavings implements Operator {
     private static final int KEYS_MAX = 16;

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
  * A workload that moves money between accounts and reads all accounts of a bank at once. The key of an empty account is
  * deleted, so transactions also depend on keys that are absent.
  *
- * <p>Every fourth caller commits as a failing client would ({@link UnreliableCommit}). Its locks stay for a second, so it
- * has a bank of its own. Another fourth provokes rare interleavings ({@link BankInterleavings}).
+ * <p>Every fourth caller commits as a failing client would ({@link UnreliableCommit}). Its locks stay for a second, so
+ * it has a bank of its own. Another fourth provokes rare interleavings ({@link BankInterleavings}).
  */
 final class BankWorkload implements Workload {
     private static final int KEYS_PER_BANK = 5;

@@ -19,8 +19,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /**
- * A caller of {@link ContentionWorkload} that creates a key, lets its TTL pass or revokes its lease, and reads it until it
- * is gone. Each call that succeeds chooses the next one; after a failure the probe starts over. Used by one thread.
+ * A caller of {@link ContentionWorkload} that creates a key, lets its TTL pass or revokes its lease, and reads it until
+ * it is gone. Each call that succeeds chooses the next one; after a failure the probe starts over. Used by one thread.
  */
 final class ExpiryProbe implements Operator {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * The life of one lease: it acquires a lock, writes under it, gives it up or loses it, and then keeps writing as if it
  * had not noticed.
  *
- * <p>A holder uses either the client's lock, which waits and renews by itself, or the requests that such a lock consists
- * of. Only the latter can stop renewing, as a paused process does. Used by one thread.
+ * <p>A holder uses either the client's lock, which waits and renews by itself, or the requests that such a lock
+ * consists of. Only the latter can stop renewing, as a paused process does. Used by one thread.
  */
 final class LockHolder {
     private static final Duration TTL = Duration.ofSeconds(5);

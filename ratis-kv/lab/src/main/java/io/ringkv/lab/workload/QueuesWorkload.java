@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Like {@link ContentionWorkload}, for ranges. Its readers are slow enough that a write nearly always falls into an optimistic attempt,
- * so only claims let them finish, and only the order of the queue lets the writers go on.
+ * Like {@link ContentionWorkload}, for ranges. Its readers are slow enough that a write nearly always falls into an
+ * optimistic attempt, so only claims let them finish, and only the order of the queue lets the writers go on.
  */
 final class QueuesWorkload implements Workload {
     private static final int CALLERS_PER_TEAM = 8;
@@ -58,7 +58,10 @@ final class QueuesWorkload implements Workload {
         return ExpiryProbe.call(name, "insert", access -> access.blocking().transact(put, access.write()));
     }
 
-    /** A consumer is slow before it locks the range, and other readers while they have it locked, so that their locks overlap. */
+    /**
+     * A consumer is slow before it locks the range, and other readers while they have it locked, so that their locks
+     * overlap.
+     */
     private void scan(String name, boolean takesFirst, long millis, Access access) {
         Gates.delaying(
                         access.reader(),

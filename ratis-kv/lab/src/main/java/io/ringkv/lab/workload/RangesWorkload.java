@@ -44,8 +44,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A workload that scans groups of eight keys and writes depending on the result, beside plain writes, deletions of a prefix and
- * snapshots. Half of the groups have a hash tag. Half of the callers provoke rare orders on groups of their own.
+ * A workload that scans groups of eight keys and writes depending on the result, beside plain writes, deletions of a
+ * prefix and snapshots. Half of the groups have a hash tag. Half of the callers provoke rare orders on groups of their
+ * own.
  */
 final class RangesWorkload implements Workload {
     private static final RangeStep READ = new RangeStep(RangeStep.SLOTS, RangeStep.NONE, 0);
@@ -251,7 +252,10 @@ final class RangesWorkload implements Workload {
             });
         }
 
-        /** A transaction scans the group, and stops in its commit. It uses the client whose session no plain write needs. */
+        /**
+         * A transaction scans the group, and stops in its commit. It uses the client whose session no plain write
+         * needs.
+         */
         WorkloadCall stoppedCommit(
                 Predicate<OperationRequest> stops, List<WorkloadCall> before, Consumer<Access> meanwhile) {
             RangeStep step = new RangeStep(RangeStep.SLOTS, 0, 9);
@@ -267,7 +271,9 @@ final class RangesWorkload implements Workload {
             });
         }
 
-        /** The read after the writes proves that the stopped transaction comes after them, so it must have seen them. */
+        /**
+         * The read after the writes proves that the stopped transaction comes after them, so it must have seen them.
+         */
         WorkloadCall disturbedCommit(
                 Predicate<OperationRequest> stops, List<WorkloadCall> before, WorkloadCall... writes) {
             return stoppedCommit(stops, before, access -> {
@@ -276,7 +282,10 @@ final class RangesWorkload implements Workload {
             });
         }
 
-        /** An acknowledged insert that stays prepared until the home's leader commits it. Its other writes put the home on the first shard. */
+        /**
+         * An acknowledged insert that stays prepared until the home's leader commits it. Its other writes put the home
+         * on the first shard.
+         */
         WorkloadCall withheldCommit(RangeStep step) {
             return call(step, access -> {
                 Target participant = new Target.Shard(access.shardOf(key(step.slot())));

@@ -53,7 +53,10 @@ public interface Workload extends AutoCloseable {
     /** Reads after the end, when all is healed: what they find decides whether anything was lost. */
     List<WorkloadCall> lastCalls();
 
-    /** After the load: what reads of all its keys would have found in this state. None if its checker takes no such reads. */
+    /**
+     * After the load: what reads of all its keys would have found in this state. None if its checker takes no such
+     * reads.
+     */
     default List<Read> readsOf(State state) {
         return List.of();
     }

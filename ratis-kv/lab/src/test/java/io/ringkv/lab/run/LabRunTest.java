@@ -22,7 +22,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever goes wrong on the way, a run ends with a verdict on all that was recorded, and never calls good what it does not know. */
+/**
+ * Whatever goes wrong on the way, a run ends with a verdict on all that was recorded, and never calls good what it does
+ * not know.
+ */
 final class LabRunTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit

@@ -14,7 +14,10 @@ import java.util.function.Consumer;
 
 /** The users that the managers of a cluster keep for its keyspaces. */
 public interface ClusterUsers {
-    /** The rules of the cluster with their hashes. Unless the name is empty, they may leave out those of other keyspaces. */
+    /**
+     * The rules of the cluster with their hashes. Unless the name is empty, they may leave out those of other
+     * keyspaces.
+     */
     CompletableFuture<AccessRules> read(String keyspace);
 
     /** Gives a keyspace a ticket in place of the one that it has; 0 only ends that. Blocks. */

@@ -25,7 +25,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Lists the keyspaces of a cluster shard by shard, so that a shard which does not answer hides only its own. Not thread-safe. */
+/**
+ * Lists the keyspaces of a cluster shard by shard, so that a shard which does not answer hides only its own. Not
+ * thread-safe.
+ */
 public final class KeyspaceListing {
     /**
      * The latest answer of one shard.
@@ -65,7 +68,10 @@ public final class KeyspaceListing {
         }
     }
 
-    /** How long {@link #list} waits for a shard that has failed before, while the keyspaces of the others wait for the command. */
+    /**
+     * How long {@link #list} waits for a shard that has failed before, while the keyspaces of the others wait for the
+     * command.
+     */
     private static final Duration SECOND_CHANCE = Duration.ofMillis(200);
 
     private final Shards shards;

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The users of all keyspaces of a source cluster, which its mirrors share. No mirror waits for a refresh, so managers that do not
- * answer hold up no keys. Thread-safe.
+ * The users of all keyspaces of a source cluster, which its mirrors share. No mirror waits for a refresh, so managers
+ * that do not answer hold up no keys. Thread-safe.
  */
 public final class RecentUsers {
     private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -33,7 +33,10 @@ public final class RecentUsers {
         this.refresh = latest;
     }
 
-    /** A keyspace's part of the rules, if they are known in at least that version. Throws while the last refresh has failed. */
+    /**
+     * A keyspace's part of the rules, if they are known in at least that version. Throws while the last refresh has
+     * failed.
+     */
     public synchronized Optional<AccessRules> of(String keyspace, OptionalLong leastVersion) {
         if (refresh.isDone()) {
             latest = refresh;

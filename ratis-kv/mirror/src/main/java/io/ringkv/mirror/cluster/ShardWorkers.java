@@ -21,8 +21,9 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Gives each pair of a source shard and a target shard threads of its own. The calls to a shard that does not answer then block only the
- * mirrors that need it. Only the command's thread may call the methods. A mirror has at most one task, which bounds the queues.
+ * Gives each pair of a source shard and a target shard threads of its own. The calls to a shard that does not answer
+ * then block only the mirrors that need it. Only the command's thread may call the methods. A mirror has at most one
+ * task, which bounds the queues.
  */
 public final class ShardWorkers implements Workers {
     private static final int QUICK_THREADS = 16;

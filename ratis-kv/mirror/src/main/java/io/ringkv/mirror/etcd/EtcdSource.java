@@ -68,8 +68,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A running etcd 3.4 to 3.7, or the etcd port of a keyspace, as the source of an import or a mirror.
  *
- * <p>Invariant: between two calls of {@link #disconnect}, all methods but {@link #head} use one connection until one
- * of them has failed with {@code UNAVAILABLE}. The caller must then compare all keys before it applies anything more.
+ * <p>Invariant: between two calls of {@link #disconnect}, all methods but {@link #head} use one connection until one of
+ * them has failed with {@code UNAVAILABLE}. The caller must then compare all keys before it applies anything more.
  */
 public final class EtcdSource implements MirrorSource, UserCopy.Source {
     private static final int PAGE_BYTES = 4 << 20;
@@ -379,7 +379,10 @@ public final class EtcdSource implements MirrorSource, UserCopy.Source {
         return !listed.isEmpty() && listed.stream().allMatch(member -> checking.contains(member.getID()));
     }
 
-    /** NOSPACE would let deletions and lease expiry go on. CORRUPT refuses both, and leaves ranges, watches and renewals. */
+    /**
+     * NOSPACE would let deletions and lease expiry go on. CORRUPT refuses both, and leaves ranges, watches and
+     * renewals.
+     */
     @Override
     public void raise(long fence) {
         change(AlarmRequest.AlarmAction.ACTIVATE, fence);

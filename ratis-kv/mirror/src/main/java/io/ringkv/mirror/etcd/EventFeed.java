@@ -53,7 +53,9 @@ final class EventFeed implements AutoCloseable {
         watch.sendMessage(requestFrom(from));
     }
 
-    /** A feed from the next revision on, for which etcd loads nothing. Null if etcd does not create its watch in time. */
+    /**
+     * A feed from the next revision on, for which etcd loads nothing. Null if etcd does not create its watch in time.
+     */
     static @Nullable EventFeed fromNow(MemberConnection connection, long millis) {
         EventFeed feed = new EventFeed(connection, 0);
         try {

@@ -192,7 +192,10 @@ final class MemberConnection {
                 .getAlarmsList();
     }
 
-    /** The id of the member's process, or 0 if it is unknown. It is that of this connection once a later call has succeeded. */
+    /**
+     * The id of the member's process, or 0 if it is unknown. It is that of this connection once a later call has
+     * succeeded.
+     */
     synchronized long processId(MemberProcesses processes) {
         if (processId.isEmpty()) {
             processId = OptionalLong.of(processes.idAt(channel.authority(), header().getMemberId()));

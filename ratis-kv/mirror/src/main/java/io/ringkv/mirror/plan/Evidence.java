@@ -15,7 +15,10 @@ public record Evidence(Kind kind, String detail) {
         NONE,
         /** All keys are equal at the mirror's revision. */
         EQUAL,
-        /** No present key of the source contradicts the mirror, and at least one is unchanged since the mirror's revision. */
+        /**
+         * No present key of the source contradicts the mirror, and at least one is unchanged since the mirror's
+         * revision.
+         */
         AGREES,
         /** The same, but all present keys of the source were written after the mirror's revision. */
         UNDECIDED,

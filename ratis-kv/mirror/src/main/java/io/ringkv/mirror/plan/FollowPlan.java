@@ -9,8 +9,8 @@ import io.ringkv.rpc.support.Lineages;
 /**
  * The steps after which a process may apply the revisions of a source to a keyspace.
  *
- * <p>Invariant: the keyspace gives up its state only for a source that continues it, or that the admin has accepted. Nothing is changed
- * before that is known.
+ * <p>Invariant: the keyspace gives up its state only for a source that continues it, or that the admin has accepted.
+ * Nothing is changed before that is known.
  *
  * @param owner the id of the process
  * @param acceptsSource whether the admin has allowed the source to replace the mirror's state

@@ -12,7 +12,8 @@ import java.util.List;
 /**
  * A source at one moment.
  *
- * @param keyspace its record. For etcd it has at most the alarms, and the process of the answering member as its only timeline
+ * @param keyspace its record. For etcd it has at most the alarms, and the process of the answering member as its only
+ *     timeline
  */
 public record Head(KeyspaceMirror.Source source, long revision, KeyspaceRecord keyspace) {
     public boolean isEtcd() {
@@ -60,7 +61,9 @@ public record Head(KeyspaceMirror.Source source, long revision, KeyspaceRecord k
                 && source.getLineage().equals(other.source.getLineage());
     }
 
-    /** Whether a comparison with the earlier head holds for this one. Another process of etcd may have another history. */
+    /**
+     * Whether a comparison with the earlier head holds for this one. Another process of etcd may have another history.
+     */
     public boolean continues(Head earlier) {
         return hasIdentityOf(earlier)
                 && (!isEtcd() || keyspace.getTimelinesList().equals(earlier.keyspace.getTimelinesList()));

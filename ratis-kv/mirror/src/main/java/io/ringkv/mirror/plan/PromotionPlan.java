@@ -12,9 +12,10 @@ import java.util.Optional;
 /**
  * The steps of a planned promotion and of its abort, and what each requires of the two sides.
  *
- * <p>Invariant: the source and the keyspace never both take writes, wherever the process is killed. The keyspace opens only while the
- * source has the fence of the present attempt. A fence is lifted only if its attempt can no longer open the keyspace: because a later
- * one has begun while it was still a mirror, or because the attempt is the process's own and has not asked to.
+ * <p>Invariant: the source and the keyspace never both take writes, wherever the process is killed. The keyspace opens
+ * only while the source has the fence of the present attempt. A fence is lifted only if its attempt can no longer open
+ * the keyspace: because a later one has begun while it was still a mirror, or because the attempt is the process's own
+ * and has not asked to.
  */
 public final class PromotionPlan {
     /** In the order in which they run. */
@@ -119,7 +120,10 @@ public final class PromotionPlan {
         return foreignAlarm(source, mirror);
     }
 
-    /** In etcd 3.4 and 3.5, a change of any other alarm replaces the fence's effect. Another mirror's fence means that it may be open. */
+    /**
+     * In etcd 3.4 and 3.5, a change of any other alarm replaces the fence's effect. Another mirror's fence means that
+     * it may be open.
+     */
     private static Optional<RingKvException> foreignAlarm(Head source, KeyspaceMirror mirror) {
         return source.alarms().stream()
                 .filter(alarm -> KeyspaceMirrors.tagOf(alarm) != mirror.getTag())
@@ -136,7 +140,10 @@ public final class PromotionPlan {
                                 "Remove its cause, and run etcdctl alarm disarm"));
     }
 
-    /** Whether a promotion by force has opened the mirror, so that its fence is all that keeps the source from taking writes too. */
+    /**
+     * Whether a promotion by force has opened the mirror, so that its fence is all that keeps the source from taking
+     * writes too.
+     */
     public static boolean keepsFence(KeyspaceRecord target, KeyspaceMirror attempt) {
         return target.getFormerMirror().getTag() == attempt.getTag()
                 && target.getFormerMirror().getForced();

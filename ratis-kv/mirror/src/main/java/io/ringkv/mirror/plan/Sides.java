@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * What is recorded on both sides, and how they are related. The target must have been read first, so that it cannot be ahead of a source
- * that it follows.
+ * What is recorded on both sides, and how they are related. The target must have been read first, so that it cannot be
+ * ahead of a source that it follows.
  *
  * @param name of the target
  * @param id {@linkplain KeyspaceMirrors#idOf the id} that the target has as a source
@@ -96,7 +96,9 @@ public record Sides(String name, long id, KeyspaceRecord target, Head source) {
                                         .isPresent()));
     }
 
-    /** The tag in the fence of the target that was raised for the source, if the source has all its writes; otherwise 0. */
+    /**
+     * The tag in the fence of the target that was raised for the source, if the source has all its writes; otherwise 0.
+     */
     public int fenceOfSuccessor() {
         if (target.getState() != State.OPEN
                 || source.keyspace().hasMirror()
@@ -129,7 +131,10 @@ public record Sides(String name, long id, KeyspaceRecord target, Head source) {
         return Lineages.shared(state, target.getRevision(), source.lineage(), source.revision());
     }
 
-    /** Whether the records leave no doubt that the source has passed through the mirror's state, even if it was put back from a copy. */
+    /**
+     * Whether the records leave no doubt that the source has passed through the mirror's state, even if it was put back
+     * from a copy.
+     */
     boolean isProven() {
         List<Timeline> timelines = source.keyspace().getTimelinesList();
         for (int at = 0; at < timelines.size(); at++) {

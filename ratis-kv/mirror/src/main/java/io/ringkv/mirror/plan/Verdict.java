@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Words the outcome of a promotion.
  *
- * <p>Invariant: who takes writes follows from what both sides have recorded when the command ends, and never from the steps that it has
- * taken, or from an earlier promotion.
+ * <p>Invariant: who takes writes follows from what both sides have recorded when the command ends, and never from the
+ * steps that it has taken, or from an earlier promotion.
  *
  * @param tag of the mirror that the command has found; 0 if it has found none
  * @param failure what has stopped its attempt, or has kept it from reading a side

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A mirror at revision 10 of the keyspace with the id 4, in its timeline 8, meets a source that has compacted that revision. */
+/**
+ * A mirror at revision 10 of the keyspace with the id 4, in its timeline 8, meets a source that has compacted that
+ * revision.
+ */
 final class FollowPlanTest {
     private static final String RECORDED = "name: 's' id: 3 history: 4";
 

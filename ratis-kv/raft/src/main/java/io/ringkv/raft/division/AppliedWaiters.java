@@ -9,8 +9,8 @@ import java.util.PriorityQueue;
  * Callbacks that wait until the log is applied up to an index. Each waiter runs exactly once: its action when the index
  * is reached, or its close action if the replica closes or fails first.
  *
- * <p>Threading: all methods from any thread; waiters run on the thread that calls {@link #advance} or {@link #failWaiters}, or
- * on the registering one when there is nothing to wait for, never under a lock of this class.
+ * <p>Threading: all methods from any thread; waiters run on the thread that calls {@link #advance} or
+ * {@link #failWaiters}, or on the registering one when there is nothing to wait for, never under a lock of this class.
  *
  * <p>Invariant: a waiter for index i that returned from {@link #await} before {@code advance(i)} was called is run by
  * that call. The applying thread looks at {@link #smallest} only, so it pays one volatile read when nobody waits; a

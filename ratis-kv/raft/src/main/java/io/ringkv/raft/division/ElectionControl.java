@@ -67,7 +67,9 @@ public final class ElectionControl {
     /** Upper bound on the threads of a division, which has only a handful. */
     private static final int MOST_THREADS = 256;
 
-    /** So many entries are applied in less than an election takes, and a follower that keeps up is never so far behind. */
+    /**
+     * So many entries are applied in less than an election takes, and a follower that keeps up is never so far behind.
+     */
     static final long MOST_UNAPPLIED = 500;
 
     /** The same for large entries, of which far fewer take that long: twice the largest. */
@@ -154,13 +156,14 @@ public final class ElectionControl {
     }
 
     /**
-     * Does what the election timeout would do now (Ratis: {@code FollowerState#runImpl}). Raft is safe with any timeout, and
-     * the pre-vote protects a leader that this member has not heard of.
+     * Does what the election timeout would do now (Ratis: {@code FollowerState#runImpl}). Raft is safe with any
+     * timeout, and the pre-vote protects a leader that this member has not heard of.
      *
-     * <p>It takes the division's monitor as Ratis' timer does, with no other lock held. That may wait for the disk, so do not
-     * call it on an event loop.
+     * <p>It takes the division's monitor as Ratis' timer does, with no other lock held. That may wait for the disk, so
+     * do not call it on an event loop.
      *
-     * @param term the member's term when it was opened or lost its leader; in a later one, it or another member has won a pre-vote
+     * @param term the member's term when it was opened or lost its leader; in a later one, it or another member has won
+     *     a pre-vote
      * @return whether a later call may still start an election
      */
     public boolean campaign(long term) {
@@ -188,8 +191,8 @@ public final class ElectionControl {
     }
 
     /**
-     * Adapts the election timeout, and returns true once when the leader has been silent for that long. One thread must call it
-     * {@link ElectionTimer#CHECKS_PER_TIMEOUT} times per timeout.
+     * Adapts the election timeout, and returns true once when the leader has been silent for that long. One thread must
+     * call it {@link ElectionTimer#CHECKS_PER_TIMEOUT} times per timeout.
      *
      * @param timeoutMillis the configured upper bound of the timeout
      */
@@ -228,9 +231,9 @@ public final class ElectionControl {
     }
 
     /**
-     * Makes a follower forget its leader, so that it grants pre-votes at once (Ratis: {@code VoteContext#checkLeader}) and may {@link #campaign}.
-     * The leader's next message on the Raft port undoes that. No append may be in progress, because it could truncate the first entry that
-     * this member writes as the next leader.
+     * Makes a follower forget its leader, so that it grants pre-votes at once (Ratis: {@code VoteContext#checkLeader})
+     * and may {@link #campaign}. The leader's next message on the Raft port undoes that. No append may be in progress,
+     * because it could truncate the first entry that this member writes as the next leader.
      *
      * @return false if the member is not a follower in this term
      */
@@ -297,7 +300,10 @@ public final class ElectionControl {
                 && (hasReplayed.getAndSet(false) || info.getLeaderId() != null);
     }
 
-    /** Ratis changes the role and begins the election under this monitor (Ratis: {@code RaftServerImpl#changeToCandidate}). */
+    /**
+     * Ratis changes the role and begins the election under this monitor (Ratis:
+     * {@code RaftServerImpl#changeToCandidate}).
+     */
     private boolean isIdleCandidate() {
         synchronized (division) {
             return division.getInfo().getCurrentRole() == RaftPeerRole.CANDIDATE && !isStanding();
@@ -313,7 +319,10 @@ public final class ElectionControl {
                         .anyMatch(thread -> thread.getName().contains("LeaderElection"));
     }
 
-    /** Makes the member a follower, as a heartbeat of a leader does; it stands for election when no other heartbeat comes. */
+    /**
+     * Makes the member a follower, as a heartbeat of a leader does; it stands for election when no other heartbeat
+     * comes.
+     */
     private boolean follow(RaftPeerId leader, long term) {
         AppendEntriesRequestProto heartbeat = AppendEntriesRequestProto.newBuilder()
                 .setServerRequest(RaftRpcRequestProto.newBuilder()
@@ -366,8 +375,9 @@ public final class ElectionControl {
     }
 
     /**
-     * Whether the member is far behind the highest commit index that it has heard of. Ratis notes the leader's only from a request that
-     * fits the log (Ratis: {@code RaftServerImpl#appendEntriesAsync}), so a member that lacks it is behind too.
+     * Whether the member is far behind the highest commit index that it has heard of. Ratis notes the leader's only
+     * from a request that fits the log (Ratis: {@code RaftServerImpl#appendEntriesAsync}), so a member that lacks it is
+     * behind too.
      */
     public boolean isCatchingUp() {
         if (division.getInfo().getLifeCycleState() != LifeCycle.State.RUNNING) {

@@ -1,11 +1,12 @@
 package io.ringkv.raft.division;
 
 /**
- * Measures the silence of a member's leader, and lengthens its election timeout while elections outlast it. Ratis gives up a round of votes
- * after one timeout and starts the next at once, so a machine that is too busy to finish one would elect nobody.
+ * Measures the silence of a member's leader, and lengthens its election timeout while elections outlast it. Ratis gives
+ * up a round of votes after one timeout and starts the next at once, so a machine that is too busy to finish one would
+ * elect nobody.
  *
- * <p>The timeout grows only while other candidates' requests arrive. A member that is merely cut off keeps its timeout, so a partition
- * does not slow the next failover. Pure and thread-safe.
+ * <p>The timeout grows only while other candidates' requests arrive. A member that is merely cut off keeps its timeout,
+ * so a partition does not slow the next failover. Pure and thread-safe.
  */
 public final class ElectionTimer {
     /** Time is counted in checks, so that a pause of this process counts as one. */
@@ -14,7 +15,10 @@ public final class ElectionTimer {
     /** With the default settings, the request for a vote itself times out then. */
     private static final int FACTOR_MAX = 3;
 
-    /** The timeout returns this much more slowly than it grew, so that it lasts while the other groups elect their leaders. */
+    /**
+     * The timeout returns this much more slowly than it grew, so that it lasts while the other groups elect their
+     * leaders.
+     */
     private static final int DECAY = 4;
 
     private static final int STEP = CHECKS_PER_TIMEOUT * DECAY;
@@ -34,7 +38,10 @@ public final class ElectionTimer {
         hasRival = true;
     }
 
-    /** Counts one check, and returns the factor for the timeout. It grows by one for each timeout spent as a candidate with a rival. */
+    /**
+     * Counts one check, and returns the factor for the timeout. It grows by one for each timeout spent as a candidate
+     * with a rival.
+     */
     public synchronized int adapt(boolean isCandidate) {
         campaigning = isCandidate && hasRival
                 ? Math.min(campaigning + DECAY, FACTOR_MAX * STEP - 1)

@@ -24,7 +24,10 @@ import org.slf4j.LoggerFactory;
 final class LeaderTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderTransfer.class);
 
-    /** The results after which Ratis leaves the transfer pending, by their names in {@code TransferLeadership.Result.Type}. */
+    /**
+     * The results after which Ratis leaves the transfer pending, by their names in
+     * {@code TransferLeadership.Result.Type}.
+     */
     private static final Pattern LEFT_PENDING =
             Pattern.compile("\\b(NULL_FOLLOWER|NULL_LOG_APPENDER|FAILED_TO_START|COMPLETED_EXCEPTIONALLY)\\b");
 

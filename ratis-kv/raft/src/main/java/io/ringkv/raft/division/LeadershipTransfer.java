@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Transfers the leadership of several groups away, for example before a shutdown. Each goes to the best follower,
- * or to the next one if that follower declines, as it does while it replays its log. Thread-safe.
+ * Transfers the leadership of several groups away, for example before a shutdown. Each goes to the best follower, or to
+ * the next one if that follower declines, as it does while it replays its log. Thread-safe.
  */
 public final class LeadershipTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
@@ -31,8 +31,8 @@ public final class LeadershipTransfer {
     private static final long RETRY_MILLIS = 100;
 
     /**
-     * A follower that has just started or joined has the whole log, but may need seconds to apply it, and would serve nothing
-     * as leader until then. After this time, that no longer counts against it.
+     * A follower that has just started or joined has the whole log, but may need seconds to apply it, and would serve
+     * nothing as leader until then. After this time, that no longer counts against it.
      */
     private static final long SETTLED_SECONDS = 10;
 
@@ -54,9 +54,9 @@ public final class LeadershipTransfer {
     }
 
     /**
-     * Like {@link #run}, but tries again while a division still leads and has a successor. In a rolling restart a successor
-     * may decline at first. It also waits for the election that follows a failed transfer, which may need this member's vote, and
-     * which this member may win.
+     * Like {@link #run}, but tries again while a division still leads and has a successor. In a rolling restart a
+     * successor may decline at first. It also waits for the election that follows a failed transfer, which may need
+     * this member's vote, and which this member may win.
      */
     public void drain(List<RaftDivision> divisions, long timeoutMillis) {
         List<RaftDivision> led = divisions.stream().filter(this::canTransfer).toList();

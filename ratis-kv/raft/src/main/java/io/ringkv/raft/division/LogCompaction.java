@@ -7,12 +7,14 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The steps that reduce the Raft files of one member to a single snapshot and the log after it. They need no other member.
+ * The steps that reduce the Raft files of one member to a single snapshot and the log after it. They need no other
+ * member.
  *
  * <p>Invariants:
  *
  * <ul>
- *   <li>A file is deleted only when a durable snapshot that was read back covers it, so a crash at any step loses nothing.
+ *   <li>A file is deleted only when a durable snapshot that was read back covers it, so a crash at any step loses
+ *       nothing.
  *   <li>No entry is purged that Ratis has yet to deliver. Its updater would wait for that entry indefinitely (Ratis:
  *       {@code StateMachineUpdater#applyLog}).
  *   <li>A leader keeps its last entry. A follower may be left without any, as after it has received a snapshot.

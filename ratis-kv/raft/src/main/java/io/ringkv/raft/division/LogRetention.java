@@ -8,9 +8,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides how much of one log is purged: what the snapshots allow, except what the receiver of a snapshot needs next. That
- * part is kept while it fits into the heap, and into half of the disk space that was free. Beyond that it is purged, and
- * the receiver is sent the new parts of a later snapshot.
+ * Decides how much of one log is purged: what the snapshots allow, except what the receiver of a snapshot needs next.
+ * That part is kept while it fits into the heap, and into half of the disk space that was free. Beyond that it is
+ * purged, and the receiver is sent the new parts of a later snapshot.
  *
  * <p>Invariant: {@link #nextPurge} never falls until {@link #startOver}. One thread at a time.
  */

@@ -51,8 +51,8 @@ import org.slf4j.LoggerFactory;
  *       under this lock, which would invert the lock order.
  *   <li><b>Two snapshots.</b> {@link #takeSnapshot} returns the index of the snapshot <em>before</em> the newest, so
  *       the log reaches back to that one and the replica survives damage to the newest. The returned index never
- *       decreases (Ratis: {@code RaftLogIndex#updateIncreasingly} asserts that, which would close the division).
- *       A {@link LogCompaction} leaves a single snapshot, and so may other {@link SnapshotRules}.
+ *       decreases (Ratis: {@code RaftLogIndex#updateIncreasingly} asserts that, which would close the division). A
+ *       {@link LogCompaction} leaves a single snapshot, and so may other {@link SnapshotRules}.
  * </ul>
  */
 public abstract class LogStateMachine extends RatisStateMachine {
@@ -103,7 +103,9 @@ public abstract class LogStateMachine extends RatisStateMachine {
         return waiters.applied();
     }
 
-    /** Whether the state is paused for a received snapshot whose loading has not begun. Loading itself may take long. */
+    /**
+     * Whether the state is paused for a received snapshot whose loading has not begun. Loading itself may take long.
+     */
     public final boolean isPaused() {
         return paused && !loading;
     }
@@ -428,8 +430,8 @@ public abstract class LogStateMachine extends RatisStateMachine {
     }
 
     /**
-     * Called when a snapshot has been received completely, before it replaces the present ones. Throwing refuses it: the
-     * leader is told and nothing has changed (Ratis: {@code SnapshotInstallationHandler#checkAndInstallSnapshot}).
+     * Called when a snapshot has been received completely, before it replaces the present ones. Throwing refuses it:
+     * the leader is told and nothing has changed (Ratis: {@code SnapshotInstallationHandler#checkAndInstallSnapshot}).
      */
     @Override
     public final void pause() {

@@ -49,9 +49,9 @@ import org.jspecify.annotations.Nullable;
  * This process' member of one open Raft group (a "division" in Ratis): its state, proposals, leadership transfers and
  * voter changes.
  *
- * <p>Threading: all methods from any thread. {@link #state}, {@link #propose}, {@link #configurationTerm} and {@link
- * #followers} neither wait nor do IO, except that a proposal takes the division's monitor, as does every append. The
- * others may wait for a short time and belong on a control thread.
+ * <p>Threading: all methods from any thread. {@link #state}, {@link #propose}, {@link #configurationTerm} and
+ * {@link #followers} neither wait nor do IO, except that a proposal takes the division's monitor, as does every append.
+ * The others may wait for a short time and belong on a control thread.
  */
 public final class RaftDivision {
     private record Voters(RaftConfiguration configuration, Set<Long> current, Set<Long> previous) {}
@@ -131,8 +131,8 @@ public final class RaftDivision {
     }
 
     /**
-     * Last entry of the log, committed or not; if the log is empty, that of the newest snapshot. NONE if there is neither, or the log
-     * is not open. Also for a member that is still being caught up.
+     * Last entry of the log, committed or not; if the log is empty, that of the newest snapshot. NONE if there is
+     * neither, or the log is not open. Also for a member that is still being caught up.
      */
     public LogPosition lastLogged() {
         try {
@@ -147,8 +147,8 @@ public final class RaftDivision {
     }
 
     /**
-     * Term of this division if it is RUNNING, else 0: the answer to another server's barrier. The term is read first, so
-     * that a division that is replaced meanwhile cannot lend its term to the new one.
+     * Term of this division if it is RUNNING, else 0: the answer to another server's barrier. The term is read first,
+     * so that a division that is replaced meanwhile cannot lend its term to the new one.
      */
     public long runningTerm() {
         DivisionInfo info = division.getInfo();
@@ -229,9 +229,7 @@ public final class RaftDivision {
         }
     }
 
-    /**
-     * If this member leads: the progress of each follower, including one that is still being caught up. Else empty.
-     */
+    /** If this member leads: the progress of each follower, including one that is still being caught up. Else empty. */
     public List<FollowerProgress> followers() {
         return followersOf(division);
     }
@@ -281,8 +279,8 @@ public final class RaftDivision {
     }
 
     /**
-     * If this member leads: the member that is being caught up before it becomes a voter. Else, or if there is none, 0. It is the
-     * follower that is in no configuration yet (Ratis: {@code LeaderStateImpl#startSetConfiguration}).
+     * If this member leads: the member that is being caught up before it becomes a voter. Else, or if there is none, 0.
+     * It is the follower that is in no configuration yet (Ratis: {@code LeaderStateImpl#startSetConfiguration}).
      */
     public long staged() {
         Voters now = voters();
@@ -296,10 +294,11 @@ public final class RaftDivision {
     /**
      * Proposes an entry to this division, which must lead.
      *
-     * <p>Submitted to the division itself: {@code RaftServer#submitClientRequestAsync} would hand it to another thread and
-     * wait for that (Ratis: {@code RaftServerImpl#executeSubmitClientRequestAsync}).
+     * <p>Submitted to the division itself: {@code RaftServer#submitClientRequestAsync} would hand it to another thread
+     * and wait for that (Ratis: {@code RaftServerImpl#executeSubmitClientRequestAsync}).
      *
-     * @return completes with what the state machine answered, on the applying thread, or with a {@link ProposalException}
+     * @return completes with what the state machine answered, on the applying thread, or with a
+     *     {@link ProposalException}
      */
     public CompletableFuture<Object> propose(byte[] entry) {
         Proposal proposal = new Proposal(entry);
@@ -363,8 +362,8 @@ public final class RaftDivision {
     }
 
     /**
-     * Hands leadership to another voter. Proposals are refused meanwhile. Refused while a change of voters is under way or
-     * staged (Ratis: {@code RaftServerImpl#transferLeadershipAsync}).
+     * Hands leadership to another voter. Proposals are refused meanwhile. Refused while a change of voters is under way
+     * or staged (Ratis: {@code RaftServerImpl#transferLeadershipAsync}).
      *
      * @param timeoutMillis after which this member goes on leading; a failure that says so may still be a success
      * @return completes normally when the other leads

@@ -24,9 +24,9 @@ import org.apache.ratis.thirdparty.com.codahale.metrics.Timer;
 /**
  * The fsyncs, elections and snapshots of all groups of a {@code RaftNode} together.
  *
- * <p>Ratis times fsyncs and elections, but for each group separately, and keeps samples that cannot be added up. It uses a timer that
- * is already registered under the same name (Ratis: {@code RatisMetricRegistryImpl#timer}), so this class registers
- * timers that record into shared histograms. Thread-safe.
+ * <p>Ratis times fsyncs and elections, but for each group separately, and keeps samples that cannot be added up. It
+ * uses a timer that is already registered under the same name (Ratis: {@code RatisMetricRegistryImpl#timer}), so this
+ * class registers timers that record into shared histograms. Thread-safe.
  */
 public final class RaftMetrics {
     /** The timers that Ratis would update for each entry. Nothing reads them, and their samples are costly. */

@@ -123,8 +123,9 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Verifies a snapshot that was just received from a release before 0.4. If there is no state to lose, a very large copy is not verified first:
-     * that takes longer than a leader of the first release waits, and loading a copy detects damage too.
+     * Verifies a snapshot that was just received from a release before 0.4. If there is no state to lose, a very large
+     * copy is not verified first: that takes longer than a leader of the first release waits, and loading a copy
+     * detects damage too.
      */
     final void checkReceived(SnapshotDirectory.Snapshot snapshot, boolean hasState) throws IOException {
         if (hasState
@@ -169,8 +170,8 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     protected void onFailed(String reason) {}
 
     /**
-     * Event: the log lacks entries that this member acknowledged, though nothing looks damaged. It must stop taking part. On a
-     * network thread; must be short.
+     * Event: the log lacks entries that this member acknowledged, though nothing looks damaged. It must stop taking
+     * part. On a network thread; must be short.
      */
     public void onForgotten(String how) {}
 
@@ -329,8 +330,8 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Last check before this member acts as leader. If it must not lead, the process ends; else its vote for itself is noted. Runs
-     * under the division's monitor.
+     * Last check before this member acts as leader. If it must not lead, the process ends; else its vote for itself is
+     * noted. Runs under the division's monitor.
      */
     @Override
     public final void notifyLeaderChanged(RaftGroupMemberId member, @Nullable RaftPeerId leader) {

@@ -16,10 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Counts the log since the last snapshot, asks the {@link SnapshotRules} whether the next is due, and puts the written one in place.
+ * Counts the log since the last snapshot, asks the {@link SnapshotRules} whether the next is due, and puts the written
+ * one in place.
  *
- * <p>Invariant: the log is purged at most up to the regular snapshot before the newest. <em>Interim</em> snapshots between the regular ones
- * do not count for the schedule and purge nothing, so the log reaches as far back for a follower as it would without them.
+ * <p>Invariant: the log is purged at most up to the regular snapshot before the newest. <em>Interim</em> snapshots
+ * between the regular ones do not count for the schedule and purge nothing, so the log reaches as far back for a
+ * follower as it would without them.
  *
  * <p>One thread at a time.
  */
@@ -173,7 +175,9 @@ public final class SnapshotProgress {
         return forced;
     }
 
-    /** Asks for a snapshot in place of a damaged one. After a compaction, no entry may follow that one for a long time. */
+    /**
+     * Asks for a snapshot in place of a damaged one. After a compaction, no entry may follow that one for a long time.
+     */
     public void request() {
         if (running == null) {
             requested = SnapshotReason.REQUESTED;
@@ -300,8 +304,8 @@ public final class SnapshotProgress {
     }
 
     /**
-     * Whether this log should be closed to save memory: all logs together take far too much of it, this one is no shorter than the
-     * average, and its snapshots have failed for a while. Any thread.
+     * Whether this log should be closed to save memory: all logs together take far too much of it, this one is no
+     * shorter than the average, and its snapshots have failed for a while. Any thread.
      */
     public boolean fillsMemory() {
         return isHopeless && share.isTooLong(TIMES_WITHOUT_SNAPSHOT);
@@ -312,7 +316,9 @@ public final class SnapshotProgress {
         share.close();
     }
 
-    /** Index up to which this replica does not need the log any more: that of the snapshot before the newest. -1 = none. */
+    /**
+     * Index up to which this replica does not need the log any more: that of the snapshot before the newest. -1 = none.
+     */
     public long purgeableIndex() {
         return retention.purgeableIndex();
     }

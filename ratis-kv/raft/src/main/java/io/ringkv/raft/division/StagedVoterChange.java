@@ -11,8 +11,8 @@ import org.apache.ratis.server.leader.LeaderState;
  * Aborts a voter change whose new member is still catching up, because Ratis refuses to transfer leadership until then
  * (Ratis: {@code RaftServerImpl#transferLeadershipAsync}), and copying a snapshot can take minutes.
  *
- * <p>Such a change is not in the log yet, so the voters stay as they are. Ratis takes the same step under the same monitor when
- * the new member stops answering (Ratis: {@code LeaderStateImpl#checkStaging}).
+ * <p>Such a change is not in the log yet, so the voters stay as they are. Ratis takes the same step under the same
+ * monitor when the new member stops answering (Ratis: {@code LeaderStateImpl#checkStaging}).
  */
 public final class StagedVoterChange {
     private static final Class<?> LEADER = RatisInternals.type("org.apache.ratis.server.impl.LeaderStateImpl");

@@ -30,12 +30,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts elections sooner than Ratis' timer, which looks only once per election timeout and so may need two: when a group is new, when
- * its leader's process is gone, and when its leader has been silent for one timeout.
+ * Starts elections sooner than Ratis' timer, which looks only once per election timeout and so may need two: when a
+ * group is new, when its leader's process is gone, and when its leader has been silent for one timeout.
  *
- * <p>Invariant: a leader that a majority still follows keeps its term. A follower gives up its leader only on its own evidence, and every
- * election begins with a pre-vote, which the other followers refuse. Safety does not depend on when an election starts, because no read
- * relies on a clock. Thread-safe.
+ * <p>Invariant: a leader that a majority still follows keeps its term. A follower gives up its leader only on its own
+ * evidence, and every election begins with a pre-vote, which the other followers refuse. Safety does not depend on when
+ * an election starts, because no read relies on a clock. Thread-safe.
  */
 final class EarlyElections implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EarlyElections.class);
@@ -52,8 +52,8 @@ final class EarlyElections implements AutoCloseable {
     private static final int PROBE_MILLIS = 20;
 
     /**
-     * How many more times a member campaigns. While its own pre-vote is still running, waiting uses up no attempt, for at most
-     * {@code waitMillis}. By then Ratis' timer takes over.
+     * How many more times a member campaigns. While its own pre-vote is still running, waiting uses up no attempt, for
+     * at most {@code waitMillis}. By then Ratis' timer takes over.
      */
     record Attempts(int left, long waitMillis) {
         static Attempts within(int timeoutMillis) {
@@ -154,8 +154,8 @@ final class EarlyElections implements AutoCloseable {
     }
 
     /**
-     * The turn of a follower, from 0. Followers campaign in turn, so that they do not split the vote. Cold ones come last. Otherwise the order
-     * differs by group, which spreads the new leaders.
+     * The turn of a follower, from 0. Followers campaign in turn, so that they do not split the vote. Cold ones come
+     * last. Otherwise the order differs by group, which spreads the new leaders.
      */
     static int turnOf(long member, List<Long> followers, Set<Long> cold, int groupHash) {
         List<Long> order = new ArrayList<>(followers);
@@ -201,7 +201,10 @@ final class EarlyElections implements AutoCloseable {
         campaign(division, division.runningTerm(), 0, Attempts.within(timeoutMillis));
     }
 
-    /** Campaigns repeatedly, but only until the term has risen: on a saturated machine, further campaigns would keep interrupting each other's elections. */
+    /**
+     * Campaigns repeatedly, but only until the term has risen: on a saturated machine, further campaigns would keep
+     * interrupting each other's elections.
+     */
     private void campaign(RaftDivision division, long term, long delayMillis, Attempts attempts) {
         after(delayMillis, () -> {
             Attempts next = attempts.next(division.ratis().getInfo().isCandidate());

@@ -19,15 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limits the heap that the log caches of all groups of a node use together. Ratis limits each group on its own and never
- * evicts the open segment (Ratis: {@code CacheInvalidationPolicy}), so every group that is written to keeps several MiB.
+ * Limits the heap that the log caches of all groups of a node use together. Ratis limits each group on its own and
+ * never evicts the open segment (Ratis: {@code CacheInvalidationPolicy}), so every group that is written to keeps
+ * several MiB.
  *
  * <p>Below the limit nothing is done. Above it, closed segments are evicted, and the largest open segments are closed
- * early so that a later check can evict them. The limit can be exceeded by what is appended between checks and by entries
- * that are still needed.
+ * early so that a later check can evict them. The limit can be exceeded by what is appended between checks and by
+ * entries that are still needed.
  *
- * <p>Invariant: an evicted entry is committed, so it is never truncated; it lies in a closed file, so it can be read again;
- * and no follower that is less than a second behind needs it.
+ * <p>Invariant: an evicted entry is committed, so it is never truncated; it lies in a closed file, so it can be read
+ * again; and no follower that is less than a second behind needs it.
  */
 public final class LogCacheLimit implements AutoCloseable {
 
@@ -133,8 +134,9 @@ public final class LogCacheLimit implements AutoCloseable {
         private final CachedSegments segments;
 
         /**
-         * A follower keeps each entry here from its append until it is applied, even if the cache has evicted it. Ratis creates a missing
-         * context again (Ratis: {@code RaftServerImpl#applyLogToStateMachine}). Those of a leader's proposals are elsewhere.
+         * A follower keeps each entry here from its append until it is applied, even if the cache has evicted it. Ratis
+         * creates a missing context again (Ratis: {@code RaftServerImpl#applyLogToStateMachine}). Those of a leader's
+         * proposals are elsewhere.
          */
         private final Map<?, ?> contexts;
 
@@ -155,7 +157,10 @@ public final class LogCacheLimit implements AutoCloseable {
             oldest = (oldest + 1) % ends.length;
         }
 
-        /** Whether the log has not grown for a second, and neither the state machine nor a follower still has to read it. */
+        /**
+         * Whether the log has not grown for a second, and neither the state machine nor a follower still has to read
+         * it.
+         */
         boolean isAtRest() {
             long end = division.ratis().getRaftLog().getFlushIndex();
             DivisionInfo info = division.ratis().getInfo();

@@ -31,11 +31,12 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis' gRPC transport, except that snapshots are sent by a {@link SnapshotSender}, no faster than a {@link TransferRate}
- * allows, that a {@link BacklogPacer} limits what a lagging follower is sent, and that the {@link RaftPort} is restricted.
+ * Ratis' gRPC transport, except that snapshots are sent by a {@link SnapshotSender}, no faster than a
+ * {@link TransferRate} allows, that a {@link BacklogPacer} limits what a lagging follower is sent, and that the
+ * {@link RaftPort} is restricted.
  *
- * <p>Named in the properties by its class, which Ratis makes itself (Ratis: {@code RpcType#valueOf}); the rate travels in the
- * parameters of the server.
+ * <p>Named in the properties by its class, which Ratis makes itself (Ratis: {@code RpcType#valueOf}); the rate travels
+ * in the parameters of the server.
  */
 public final class PacedGrpc implements RpcType {
     private static final String RATE = "ringkv.snapshot.transfer-rate";
@@ -174,8 +175,8 @@ public final class PacedGrpc implements RpcType {
         }
 
         /**
-         * Ratis asks before each request, and is left with no snapshot to send. While the follower must wait for a snapshot
-         * or for its turn, this method blocks for a moment and makes the request a heartbeat.
+         * Ratis asks before each request, and is left with no snapshot to send. While the follower must wait for a
+         * snapshot or for its turn, this method blocks for a moment and makes the request a heartbeat.
          */
         @Override
         public @Nullable SnapshotInfo shouldInstallSnapshot() {

@@ -71,12 +71,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Owns the single Ratis {@code RaftServer} of a process, and opens and closes groups on it.
  *
- * <p>Groups are opened one by one after the server runs, never by Ratis' own scan: that would open whatever directory it
- * finds, and one group that fails to open (a damaged log) would keep the whole server from starting (Ratis: {@code
- * RaftServerProxy#startImpl} joins the starts of all). The scan happens when the server is built, in the storage directory
- * of the properties ({@code RaftServerProxy#initGroups}); a group finds its directory when it is opened, in the storage
- * directory of the same properties at that moment ({@code StorageImplUtils.Op}). So the server is built with a directory
- * that does not exist and is given the real one before the first group.
+ * <p>Groups are opened one by one after the server runs, never by Ratis' own scan: that would open whatever directory
+ * it finds, and one group that fails to open (a damaged log) would keep the whole server from starting (Ratis:
+ * {@code RaftServerProxy#startImpl} joins the starts of all). The scan happens when the server is built, in the storage
+ * directory of the properties ({@code RaftServerProxy#initGroups}); a group finds its directory when it is opened, in
+ * the storage directory of the same properties at that moment ({@code StorageImplUtils.Op}). So the server is built
+ * with a directory that does not exist and is given the real one before the first group.
  *
  * <p>Threading: all methods from any thread. {@link #division} does not wait; all others may and belong on a control
  * thread. Ratis opens groups one after the other on one thread of its own.
@@ -237,7 +237,10 @@ public final class RaftNode implements AutoCloseable {
                 .sum();
     }
 
-    /** Calls its own Raft port, so that its first election need not load Ratis' client. The request names no group, and is refused. */
+    /**
+     * Calls its own Raft port, so that its first election need not load Ratis' client. The request names no group, and
+     * is refused.
+     */
     public void warmUp() {
         ByteString self = server.getId().toByteString();
         try {
@@ -322,8 +325,8 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * Opens a group whose directory exists; its voters are those it knows from there. Without a directory Ratis would make an
-     * empty one with term 0 and no voters, which must be asked for by a term floor (see {@link RaftMetaFile}).
+     * Opens a group whose directory exists; its voters are those it knows from there. Without a directory Ratis would
+     * make an empty one with term 0 and no voters, which must be asked for by a term floor (see {@link RaftMetaFile}).
      *
      * @return completes when it is open and, if it knows its voters, taking part; fails if the directory is missing or
      *     damaged. A group that is open already fails with {@code AlreadyExistsException}

@@ -45,7 +45,8 @@ import org.slf4j.LoggerFactory;
  *   <li>A log that makes no progress for a minute because its disk hangs counts as failed ({@link WriteProgress}).
  * </ul>
  *
- * <p>A check never does IO or waits for other threads, because it must notice a hung disk. It hands such work to the pool.
+ * <p>A check never does IO or waits for other threads, because it must notice a hung disk. It hands such work to the
+ * pool.
  */
 public final class RaftWatchdog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftWatchdog.class);

@@ -7,7 +7,8 @@ import org.apache.ratis.server.leader.FollowerInfo;
 /**
  * Bounds the heap that a server needs to catch up. Ratis sends a follower that is behind eight requests of up to 4 MiB
  * at once, in every group (Ratis: {@code GrpcLogAppender#haveTooManyPendingRequests}). Instead, all leaders of this
- * process together have one such request in flight to each server. Only entries that are committed already wait for that.
+ * process together have one such request in flight to each server. Only entries that are committed already wait for
+ * that.
  *
  * <p>Used by the appender's thread.
  */

@@ -88,8 +88,8 @@ public final class ReplicationService extends ReplicationGrpc.ReplicationImplBas
         private final FrameWriter writer;
 
         /**
-         * The refused sequence of each group. Its later requests would all be rejected at the same index, which {@link
-         * AppendRules} takes as a sign that this replica has lost entries.
+         * The refused sequence of each group. Its later requests would all be rejected at the same index, which
+         * {@link AppendRules} takes as a sign that this replica has lost entries.
          */
         private final Map<ByteString, Long> refused = new ConcurrentHashMap<>();
 

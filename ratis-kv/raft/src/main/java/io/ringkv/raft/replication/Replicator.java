@@ -31,8 +31,8 @@ import org.apache.ratis.thirdparty.io.grpc.Context;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's side of all replication streams of one server: opens them, moves followers on and off them, and runs their
- * timers. Until {@link #start} is called, all followers stay on Ratis' transport.
+ * The leader's side of all replication streams of one server: opens them, moves followers on and off them, and runs
+ * their timers. Until {@link #start} is called, all followers stay on Ratis' transport.
  *
  * <p>The public methods may be called on any thread; all state is confined to one event loop.
  */
@@ -50,8 +50,8 @@ public final class Replicator implements AutoCloseable {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * At this interval, one follower per server returns to Ratis' transport for a moment. Its connections have no keep-alive, and a
-     * firewall that dropped them as idle would otherwise be noticed only during the next election.
+     * At this interval, one follower per server returns to Ratis' transport for a moment. Its connections have no
+     * keep-alive, and a firewall that dropped them as idle would otherwise be noticed only during the next election.
      */
     private static final long REFRESH_SECONDS = 30;
 
@@ -94,7 +94,9 @@ public final class Replicator implements AutoCloseable {
         network = new Network(loop, channels);
     }
 
-    /** Sets the source of the members' uptimes, which must include this member's own. Without one, no member is cold. */
+    /**
+     * Sets the source of the members' uptimes, which must include this member's own. Without one, no member is cold.
+     */
     public void useUptimes(LongUnaryOperator memberUptimeMillis) {
         uptimeMillis = memberUptimeMillis;
     }
@@ -137,7 +139,9 @@ public final class Replicator implements AutoCloseable {
         return follower == null ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - follower.joinedNanos);
     }
 
-    /** For how long the stream to the member's server has been open, over all changes of leaders; 0 if there is none. */
+    /**
+     * For how long the stream to the member's server has been open, over all changes of leaders; 0 if there is none.
+     */
     public long connectedMillis(long member) {
         PeerStream stream = streams.get(member);
         return stream == null || !stream.isConnected()
@@ -327,8 +331,8 @@ public final class Replicator implements AutoCloseable {
     }
 
     /**
-     * Cancels the gRPC calls of Ratis' appenders, and fails later ones. To be called before the Raft server is closed, which would wait
-     * 3 s for each channel that has an open call (Ratis: {@code GrpcUtil#shutdownManagedChannel}).
+     * Cancels the gRPC calls of Ratis' appenders, and fails later ones. To be called before the Raft server is closed,
+     * which would wait 3 s for each channel that has an open call (Ratis: {@code GrpcUtil#shutdownManagedChannel}).
      */
     public void cancelRatisCalls() {
         ratisCalls.close();

@@ -3,7 +3,10 @@ package io.ringkv.raft.replication;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** A timeout for peers that also needs its number of ticks, so that a pause of this process uses up only one. Confined to one loop. */
+/**
+ * A timeout for peers that also needs its number of ticks, so that a pause of this process uses up only one. Confined
+ * to one loop.
+ */
 final class StallTimeout {
     private final long timeoutNanos;
     private final long ticks;

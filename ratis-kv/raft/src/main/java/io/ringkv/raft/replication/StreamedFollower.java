@@ -19,15 +19,18 @@ import org.jspecify.annotations.Nullable;
 /** The leader's side of one follower of one group while it is on a stream. Confined to the replicator's loop. */
 final class StreamedFollower implements PeerStream.Follower {
     /**
-     * The most bytes of an entry, and roughly of a request. Heartbeats of all groups wait behind it; a larger entry goes
-     * to the Raft port, where heartbeats have a connection of their own.
+     * The most bytes of an entry, and roughly of a request. Heartbeats of all groups wait behind it; a larger entry
+     * goes to the Raft port, where heartbeats have a connection of their own.
      */
     static final int ENTRY_BYTES_MAX = 256 * 1024;
 
     /** With the bound on a stream's bytes, this keeps the follower's log queue from filling and blocking its loop. */
     private static final int UNACKNOWLEDGED_ENTRIES_MAX = 1_024;
 
-    /** At this interval, a request carries the commit indexes of all members, by which a replica notices that it lost entries. */
+    /**
+     * At this interval, a request carries the commit indexes of all members, by which a replica notices that it lost
+     * entries.
+     */
     private static final long COMMIT_INFOS_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
     /** Entries that were sent in one request. */

@@ -17,9 +17,10 @@ import org.apache.ratis.server.RaftServer;
 /**
  * Decides what to send when to the streamed followers of one group that this server leads.
  *
- * <p>A new entry goes at once to as many followers as a majority needs. The others get it with the next {@link #catchUp},
- * together with later entries and for one fsync. The commit index that followers are told also advances only then, so that
- * they apply entries in batches. A follower that is cold, or slow to acknowledge, moves to the end of the order.
+ * <p>A new entry goes at once to as many followers as a majority needs. The others get it with the next
+ * {@link #catchUp}, together with later entries and for one fsync. The commit index that followers are told also
+ * advances only then, so that they apply entries in batches. A follower that is cold, or slow to acknowledge, moves to
+ * the end of the order.
  *
  * <p>Confined to the replicator's loop, except for {@link #wake}.
  */

@@ -89,8 +89,9 @@ public abstract class SwitchableGrpcAppender extends GrpcLogAppender {
     }
 
     /**
-     * Without an open call to the follower, Ratis does not wait, although it sends nothing before the next entry or heartbeat. So the
-     * appender of each idle group would spin while its follower is down (Ratis: {@code GrpcLogAppender#shouldSendAppendEntries}).
+     * Without an open call to the follower, Ratis does not wait, although it sends nothing before the next entry or
+     * heartbeat. So the appender of each idle group would spin while its follower is down (Ratis:
+     * {@code GrpcLogAppender#shouldSendAppendEntries}).
      */
     @Override
     public final long getWaitTimeMs() {

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The appender that Ratis knows for one follower of one group. It has no thread: at any time either a {@link
- * SwitchableGrpcAppender} or a {@link StreamedFollower} does the work. Thread-safe.
+ * The appender that Ratis knows for one follower of one group. It has no thread: at any time either a
+ * {@link SwitchableGrpcAppender} or a {@link StreamedFollower} does the work. Thread-safe.
  */
 final class SwitchingAppender extends LogAppenderBase implements SwitchableGrpcAppender.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(SwitchingAppender.class);

@@ -2,8 +2,9 @@
  * Replicates the logs of all groups over one gRPC stream per pair of servers, without a thread per follower and group.
  *
  * <p>The stream carries only the steady state: a follower that is up to date, in a term whose leader it already knows.
- * Everything else (votes, snapshots, catching up, conflicting logs, large entries) uses Ratis' own transport, to which a
- * follower falls back at the first failure. Requests pass Ratis' own follower code, and Ratis decides what is committed.
+ * Everything else (votes, snapshots, catching up, conflicting logs, large entries) uses Ratis' own transport, to which
+ * a follower falls back at the first failure. Requests pass Ratis' own follower code, and Ratis decides what is
+ * committed.
  *
  * <p>Invariants:
  *

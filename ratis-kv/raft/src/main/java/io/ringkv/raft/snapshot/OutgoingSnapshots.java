@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The snapshot transfers to the followers of one replica, and the log that their receivers need. A transfer that has
- * succeeded is remembered while its receiver fetches the entries after the snapshot, and for a minute more. Thread-safe.
+ * succeeded is remembered while its receiver fetches the entries after the snapshot, and for a minute more.
+ * Thread-safe.
  */
 public final class OutgoingSnapshots {
     /** The value of {@link #oldestIndex} without any transfer. */
@@ -30,7 +31,9 @@ public final class OutgoingSnapshots {
         transfers.put(follower, new Noted(progress, progress.index(), clock.nanos()));
     }
 
-    /** Records how far a responsive follower has the log. It counts as catching up until it passes the latest snapshot. */
+    /**
+     * Records how far a responsive follower has the log. It counts as catching up until it passes the latest snapshot.
+     */
     public void replicated(long follower, long matchIndex, long latestSnapshotIndex) {
         transfers.computeIfPresent(
                 follower,

@@ -30,11 +30,11 @@ import org.slf4j.LoggerFactory;
  * Manages the snapshot files of one replica, {@code sm/snapshot.TERM_INDEX} in the directory of its group. Ratis sends
  * snapshots from there and installs received ones there.
  *
- * <p>Ratis installs a received snapshot by renaming the whole directory away, renaming the received one to its place, and
- * deleting the old one (Ratis: {@code SnapshotManager#rename}); it forces nothing to disk. Hence {@link #forceIncoming}
- * before, {@link #reload} after, and {@link #recover} when the process or the power went away in between. There are no MD5
- * side files of our own: without one Ratis computes the digest while it sends (Ratis: {@code FileChunkReader}), and what
- * is on disk is protected by the checksums of the snapshot itself.
+ * <p>Ratis installs a received snapshot by renaming the whole directory away, renaming the received one to its place,
+ * and deleting the old one (Ratis: {@code SnapshotManager#rename}); it forces nothing to disk. Hence
+ * {@link #forceIncoming} before, {@link #reload} after, and {@link #recover} when the process or the power went away in
+ * between. There are no MD5 side files of our own: without one Ratis computes the digest while it sends (Ratis:
+ * {@code FileChunkReader}), and what is on disk is protected by the checksums of the snapshot itself.
  *
  * <p>Threading: {@link #getLatestSnapshot}, which Ratis asks for with every append, and what a transfer needs, from any
  * thread; everything else by one thread at a time.
@@ -171,8 +171,8 @@ public final class SnapshotDirectory implements StateMachineStorage {
      * both. The files of an interrupted upload are kept.
      *
      * <p>Taking a received snapshot is right even if its arrival was never acknowledged: it holds committed state only,
-     * and Ratis cuts the log to it when it opens (Ratis: {@code SegmentedRaftLog#loadLogSegments}). Not taking it may be
-     * wrong: the log may have been purged up to it already.
+     * and Ratis cuts the log to it when it opens (Ratis: {@code SegmentedRaftLog#loadLogSegments}). Not taking it may
+     * be wrong: the log may have been purged up to it already.
      */
     public void recover() throws IOException {
         List<Path> leftovers = new ArrayList<>();
@@ -216,8 +216,8 @@ public final class SnapshotDirectory implements StateMachineStorage {
     }
 
     /**
-     * Makes a snapshot that Ratis itself has received durable, and checks it, before Ratis puts it in the place of what is there. A damaged one
-     * is deleted.
+     * Makes a snapshot that Ratis itself has received durable, and checks it, before Ratis puts it in the place of what
+     * is there. A damaged one is deleted.
      *
      * @return index of the newest one received, -1 when there is none
      * @throws IOException if one is damaged or cannot be forced; then nothing may be replaced
@@ -246,8 +246,8 @@ public final class SnapshotDirectory implements StateMachineStorage {
     }
 
     /**
-     * Deletes what an interrupted transfer has written. A complete snapshot is left to {@link #recover}, because a failed
-     * installation may have removed the older ones. Any thread.
+     * Deletes what an interrupted transfer has written. A complete snapshot is left to {@link #recover}, because a
+     * failed installation may have removed the older ones. Any thread.
      */
     public void discardPartial(String requestId) throws IOException {
         // The id comes from the network, so it is compared with the names and never made into a path.
@@ -357,7 +357,8 @@ public final class SnapshotDirectory implements StateMachineStorage {
     }
 
     /**
-     * Keeps at most two snapshots below an index, the newest and the oldest, and makes it safe to purge the log up to the oldest.
+     * Keeps at most two snapshots below an index, the newest and the oldest, and makes it safe to purge the log up to
+     * the oldest.
      *
      * @return the index of the oldest that is left
      */

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record SnapshotPolicy(SnapshotSchedule schedule) {
     /**
-     * A leader waits for this multiple of each limit. So the replicas of a group, which count the same entries, do not all
-     * write at once, and one that has finished is available to lead.
+     * A leader waits for this multiple of each limit. So the replicas of a group, which count the same entries, do not
+     * all write at once, and one that has finished is available to lead.
      */
     private static final double LEADER_FACTOR = 1.25;
 
@@ -28,7 +28,10 @@ public record SnapshotPolicy(SnapshotSchedule schedule) {
     /** The age limit applies as it is to a snapshot of this size, however little was written. */
     private static final double BYTES_ALWAYS_WORTH_WRITING = 1 << 20;
 
-    /** A small state is written at this fraction of the limit on entries, but not for so few that they are replayed in no time. */
+    /**
+     * A small state is written at this fraction of the limit on entries, but not for so few that they are replayed in
+     * no time.
+     */
     private static final double REPLAY_FRACTION = 1.0 / 32;
 
     private static final long REPLAY_ENTRIES_MIN = 1_000;
@@ -71,7 +74,9 @@ public record SnapshotPolicy(SnapshotSchedule schedule) {
                 : reason;
     }
 
-    /** Whether a new replica, which gets the latest snapshot and replays the log after it, should wait for a newer one. */
+    /**
+     * Whether a new replica, which gets the latest snapshot and replays the log after it, should wait for a newer one.
+     */
     public boolean isWorthTakingForNewReplica(LogStatus status, long writtenBytes) {
         return isLong(status.sinceRegular(), writtenBytes, 1 / REPLAY_COST);
     }

@@ -5,13 +5,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the memory that all logs of a process take together. Ratis keeps a record in memory for each entry of a log (Ratis:
- * {@code LogSegment.Records}) until the entry is deleted, which takes two snapshots after it. Without a limit, large states,
- * whose snapshots are rare, or very many groups would fill the heap.
+ * Limits the memory that all logs of a process take together. Ratis keeps a record in memory for each entry of a log
+ * (Ratis: {@code LogSegment.Records}) until the entry is deleted, which takes two snapshots after it. Without a limit,
+ * large states, whose snapshots are rare, or very many groups would fill the heap.
  *
- * <p>Invariant: when more entries than the limit came after the last snapshots, at least one log is {@linkplain
- * Share#isTooLong too long}; so the logs hold at most about twice the limit, and a quarter more while leaders
- * wait for their followers. As much again may be {@linkplain Share#tryKeep kept} for the receivers of snapshots.
+ * <p>Invariant: when more entries than the limit came after the last snapshots, at least one log is
+ * {@linkplain Share#isTooLong too long}; so the logs hold at most about twice the limit, and a quarter more while
+ * leaders wait for their followers. As much again may be {@linkplain Share#tryKeep kept} for the receivers of
+ * snapshots.
  *
  * <p>It also limits the bytes that a restart replays of the logs whose snapshots are cheap.
  *
@@ -38,7 +39,9 @@ public final class SnapshotPressure {
     private final AtomicLong replayBytes = new AtomicLong();
     private final AtomicInteger replayedLogs = new AtomicInteger();
 
-    /** @param entriesMax entries since the last snapshots, of all logs together, beyond which the longest are too long */
+    /**
+     * @param entriesMax entries since the last snapshots, of all logs together, beyond which the longest are too long
+     */
     public SnapshotPressure(long entriesMax) {
         this.entriesMax = entriesMax;
     }

@@ -28,7 +28,10 @@ public enum SnapshotReason {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    /** Whether the limits on the log, or a caller, do not require the snapshot, so that it may wait or be an interim one. */
+    /**
+     * Whether the limits on the log, or a caller, do not require the snapshot, so that it may wait or be an interim
+     * one.
+     */
     public boolean isOptional() {
         return this == REPLAY || this == SPACE || this == SPARE || this == CHECKPOINT;
     }

@@ -3,7 +3,10 @@ package io.ringkv.raft.snapshot;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Decides when a replica takes snapshots, and which it keeps. Called under the lock of the state machine, so it must be quick. */
+/**
+ * Decides when a replica takes snapshots, and which it keeps. Called under the lock of the state machine, so it must be
+ * quick.
+ */
 public interface SnapshotRules {
     /**
      * A snapshot that should begin.
@@ -19,7 +22,10 @@ public interface SnapshotRules {
     /** See {@link SnapshotPolicy#isWorthTakingForNewReplica}. */
     boolean isWorthTakingForNewReplica(LogStatus log);
 
-    /** Whether the latest snapshot wrote only the recent changes, so that another is worth taking just to shorten a restart. */
+    /**
+     * Whether the latest snapshot wrote only the recent changes, so that another is worth taking just to shorten a
+     * restart.
+     */
     default boolean isCheap() {
         return false;
     }

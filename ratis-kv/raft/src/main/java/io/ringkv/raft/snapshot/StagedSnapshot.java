@@ -298,8 +298,8 @@ public final class StagedSnapshot {
         }
 
         /**
-         * Leaves out the pages of zeros, of which each table has up to 2 MiB. The last page is written in any case, because it gives the
-         * file its length. An upload that breaks within a hole resumes at its start.
+         * Leaves out the pages of zeros, of which each table has up to 2 MiB. The last page is written in any case,
+         * because it gives the file its length. An upload that breaks within a hole resumes at its start.
          */
         private static void writeKeepingHoles(FileChannel out, ByteBuffer data, long offset, long fileBytes)
                 throws IOException {

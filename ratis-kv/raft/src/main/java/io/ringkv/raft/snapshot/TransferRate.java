@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Limits the total rate, in bytes per second, at which this process sends snapshots. Senders wait in turn, each for its
- * own bytes. A sender that was briefly held up, as by busy cores, makes up for it; idle time earns no credit. Under {@link CpuPressure},
- * the rate falls to its share.
+ * own bytes. A sender that was briefly held up, as by busy cores, makes up for it; idle time earns no credit. Under
+ * {@link CpuPressure}, the rate falls to its share.
  *
  * <p>Each wait is bounded, because a member that receives nothing for an election timeout would start an election. With
  * very many concurrent transfers the rate is therefore exceeded.

@@ -75,7 +75,10 @@ public record AckState(long term, long votedFor, LogPosition acknowledged, long 
         return metaTerm <= acknowledged.term() ? Math.max(committed, acknowledged.index()) : committed;
     }
 
-    /** Big-endian: magic "RKPR", format, term, vote, term and index of the acknowledgement, committed, CRC-32C of all before. */
+    /**
+     * Big-endian: magic "RKPR", format, term, vote, term and index of the acknowledgement, committed, CRC-32C of all
+     * before.
+     */
     @SuppressWarnings("ByteBufferBackingArray") // a whole buffer of its own
     void encode(ByteBuffer out) {
         out.clear()

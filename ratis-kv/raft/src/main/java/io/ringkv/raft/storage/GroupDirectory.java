@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Creates, inspects and changes the files of one Raft group while the group is <em>not</em> open.
  *
- * <p>The names of log files are those of Ratis: {@code LogSegmentStartEnd}; their contents are read with Ratis' own reader,
- * which ignores an entry that was cut by a crash at the end of the newest file, and refuses anything else that is damaged
- * ({@code SegmentedRaftLogReader}).
+ * <p>The names of log files are those of Ratis: {@code LogSegmentStartEnd}; their contents are read with Ratis' own
+ * reader, which ignores an entry that was cut by a crash at the end of the newest file, and refuses anything else that
+ * is damaged ({@code SegmentedRaftLogReader}).
  *
  * <p>Not thread-safe with itself for one group.
  */
@@ -87,11 +87,11 @@ public final class GroupDirectory {
     }
 
     /**
-     * Makes the directory of a group that begins with these voters, durably, so that it can be opened like any other. The
-     * directory appears complete or not at all.
+     * Makes the directory of a group that begins with these voters, durably, so that it can be opened like any other.
+     * The directory appears complete or not at all.
      *
-     * <p>Ratis can make it itself from a list of voters, but remembers the list only once the first leader has been elected: if
-     * all members stop before, nobody ever elects one.
+     * <p>Ratis can make it itself from a list of voters, but remembers the list only once the first leader has been
+     * elected: if all members stop before, nobody ever elects one.
      *
      * @throws IOException if it exists already, or on a failure of the disk
      */
@@ -103,9 +103,9 @@ public final class GroupDirectory {
     }
 
     /**
-     * Makes the directory of a replica that joins a group, durably: without voters, so that it takes no part until a leader
-     * makes it a voter, and with a term below which it obeys no leader (see {@link RaftMetaFile}). The directory appears
-     * complete or not at all.
+     * Makes the directory of a replica that joins a group, durably: without voters, so that it takes no part until a
+     * leader makes it a voter, and with a term below which it obeys no leader (see {@link RaftMetaFile}). The directory
+     * appears complete or not at all.
      *
      * @param floor at least 1; at most the term of the group's present leader
      * @param self this member: its vote in the term of the floor is its own
@@ -116,8 +116,8 @@ public final class GroupDirectory {
     }
 
     /**
-     * Makes the directory of a group that begins with this member alone and with a snapshot, durably. The directory appears
-     * complete or not at all.
+     * Makes the directory of a group that begins with this member alone and with a snapshot, durably. The directory
+     * appears complete or not at all.
      *
      * @param self this member
      * @param snapshot a durable file on the same file system; it is moved
@@ -159,8 +159,8 @@ public final class GroupDirectory {
     }
 
     /**
-     * The voters the group begins with, as long as this member knows none from the log: to be handed to Ratis when it is
-     * opened. Empty once it does, or when it was never told.
+     * The voters the group begins with, as long as this member knows none from the log: to be handed to Ratis when it
+     * is opened. Empty once it does, or when it was never told.
      */
     public List<RaftMember> firstVoters() throws IOException {
         Path file = root.resolve(FIRST_VOTERS);
@@ -202,7 +202,9 @@ public final class GroupDirectory {
         return text.toString().getBytes(StandardCharsets.UTF_8);
     }
 
-    /** The term may not be below the floor from now on; this member's vote in it is its own. See {@link RaftMetaFile}. */
+    /**
+     * The term may not be below the floor from now on; this member's vote in it is its own. See {@link RaftMetaFile}.
+     */
     public void raiseTerm(long floor, long self) throws IOException {
         meta().raiseTerm(floor, RaftIds.peer(self));
     }
@@ -237,8 +239,8 @@ public final class GroupDirectory {
     }
 
     /**
-     * Index up to which this member has acknowledged the log, as far as can be known; -1 = nothing. A log, or snapshot, that ends
-     * below has lost entries that others count on.
+     * Index up to which this member has acknowledged the log, as far as can be known; -1 = nothing. A log, or snapshot,
+     * that ends below has lost entries that others count on.
      */
     public long acknowledgedEnd() throws IOException {
         return ackState().leastEnd(term());
@@ -300,7 +302,10 @@ public final class GroupDirectory {
         return LoggedConfiguration.newest(current, noted()).position();
     }
 
-    /** Whether the log has a change of voters after an index. Every change begins with a configuration that also has the old ones. */
+    /**
+     * Whether the log has a change of voters after an index. Every change begins with a configuration that also has the
+     * old ones.
+     */
     public boolean changesVotersAfter(long index) throws IOException {
         boolean[] changes = {false};
         for (LogSegments.Segment segment : segments()) {

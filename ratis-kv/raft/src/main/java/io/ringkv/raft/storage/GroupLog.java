@@ -100,8 +100,9 @@ public final class GroupLog {
     }
 
     /**
-     * Removes it if it ends before a snapshot, as after a crash at the end of receiving one. Ratis would keep the newest file, and take
-     * no entry that does not follow it (Ratis: {@code SegmentedRaftLogCache.LogSegmentList#purge}). The group must not be open.
+     * Removes it if it ends before a snapshot, as after a crash at the end of receiving one. Ratis would keep the
+     * newest file, and take no entry that does not follow it (Ratis:
+     * {@code SegmentedRaftLogCache.LogSegmentList#purge}). The group must not be open.
      *
      * <p>Also completes a purge of which only some deletions reached the disk. Ratis does not fsync them, and refuses a
      * log with a gap even if the snapshot covers it (Ratis: {@code SegmentedRaftLogCache#validateAdding}).
@@ -117,8 +118,8 @@ public final class GroupLog {
     }
 
     /**
-     * Deletes most of the log that the only snapshot covers, because Ratis reads every segment before it opens a group (Ratis:
-     * {@code SegmentedRaftLog#loadLogSegments}). The group must not be open.
+     * Deletes most of the log that the only snapshot covers, because Ratis reads every segment before it opens a group
+     * (Ratis: {@code SegmentedRaftLog#loadLogSegments}). The group must not be open.
      */
     public void trimTo(long snapshotIndex) throws IOException {
         List<LogSegments.Segment> covered = group.segments().stream()

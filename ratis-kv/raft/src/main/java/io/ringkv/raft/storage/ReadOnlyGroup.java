@@ -30,7 +30,10 @@ public final class ReadOnlyGroup {
         this.directory = directory;
     }
 
-    /** The snapshot files, newest first, including damaged ones and those of an interrupted installation. They are not verified. */
+    /**
+     * The snapshot files, newest first, including damaged ones and those of an interrupted installation. They are not
+     * verified.
+     */
     public List<Snapshot> snapshots() throws IOException {
         List<Snapshot> found = new ArrayList<>();
         try (Stream<Path> files = Files.walk(directory.toRealPath(), SNAPSHOT_DEPTH)) {

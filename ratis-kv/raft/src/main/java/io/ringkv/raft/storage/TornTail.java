@@ -44,7 +44,8 @@ public final class TornTail {
     }
 
     /**
-     * The last whole entry of a log that is not open, or null when it is empty; what is left of a write behind it is cut off.
+     * The last whole entry of a log that is not open, or null when it is empty; what is left of a write behind it is
+     * cut off.
      *
      * @throws IOException if the log is damaged, or cannot be read
      */

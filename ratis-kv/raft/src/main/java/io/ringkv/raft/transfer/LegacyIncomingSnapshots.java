@@ -24,9 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cleans up after the transfers of releases before 0.4, whose files travel in Ratis' {@code installSnapshot} call. It deletes
- * a partial snapshot when its call ends, or when the group accepts another transfer. Ratis uses a new directory for each
- * attempt and deletes none (Ratis: {@code SnapshotManager#appendSnapshot}).
+ * Cleans up after the transfers of releases before 0.4, whose files travel in Ratis' {@code installSnapshot} call. It
+ * deletes a partial snapshot when its call ends, or when the group accepts another transfer. Ratis uses a new directory
+ * for each attempt and deletes none (Ratis: {@code SnapshotManager#appendSnapshot}).
  *
  * <p>Thread-safe. The chunks of one group must reach it one at a time, and closing a call twice must be harmless;
  * {@code RaftRpcInterceptor} ensures both.

@@ -12,8 +12,8 @@ import org.apache.ratis.server.storage.RaftStorageDirectory;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
 
 /**
- * Sends the files of a snapshot inside Ratis' {@code installSnapshot} call, to a follower that runs a release before 0.4
- * and so takes no upload.
+ * Sends the files of a snapshot inside Ratis' {@code installSnapshot} call, to a follower that runs a release before
+ * 0.4 and so takes no upload.
  */
 final class LegacySnapshotTransfer {
     private LegacySnapshotTransfer() {}

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * entries of other groups nor ends when their connection is replaced. Used by one thread.
  */
 final class RaftCall<Q, R> implements AutoCloseable {
-    /** With gRPC's 32 KiB, the sender and the event loop would wait for each other at every chunk, which is slow on busy cores. */
+    /**
+     * With gRPC's 32 KiB, the sender and the event loop would wait for each other at every chunk, which is slow on busy
+     * cores.
+     */
     private static final int BUFFERED_BYTES_MAX = 1 << 20;
 
     private final ManagedChannel channel;

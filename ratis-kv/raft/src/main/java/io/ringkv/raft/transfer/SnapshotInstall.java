@@ -13,11 +13,12 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
 
 /**
- * Has a follower install a snapshot, with Ratis' {@code installSnapshot} call. The snapshot has been uploaded
- * before, unless {@link LegacySnapshotTransfer} sends its files in the call.
+ * Has a follower install a snapshot, with Ratis' {@code installSnapshot} call. The snapshot has been uploaded before,
+ * unless {@link LegacySnapshotTransfer} sends its files in the call.
  *
  * <p>Invariant: every request carries a term in which this member led, and a configuration that it had in that term. To
- * the receiver, requests that outlast the leadership are delayed messages, which it rejects once it has seen a later term.
+ * the receiver, requests that outlast the leadership are delayed messages, which it rejects once it has seen a later
+ * term.
  *
  * <p>Used by one thread.
  */
@@ -45,9 +46,9 @@ final class SnapshotInstall implements AutoCloseable {
     }
 
     /**
-     * Installs the follower's {@code StagedSnapshot}. It takes two requests, because Ratis stores a request's configuration
-     * only after it has handled the chunk, and a crash must not leave the snapshot with older voters (Ratis:
-     * {@code SnapshotInstallationHandler#installSnapshotImpl}).
+     * Installs the follower's {@code StagedSnapshot}. It takes two requests, because Ratis stores a request's
+     * configuration only after it has handled the chunk, and a crash must not leave the snapshot with older voters
+     * (Ratis: {@code SnapshotInstallationHandler#installSnapshotImpl}).
      */
     void installUploaded(long totalBytes) throws IOException, StatusException, InterruptedException {
         for (int request = 1; request <= 2 && !isInstalled; request++) {

@@ -32,9 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Receives the snapshots that {@link SnapshotUpload} sends to this process, a few at a time and one chunk of each in the
- * heap. Ratis sees nothing of an upload, so the member answers heartbeats and votes while it writes and verifies the files.
- * As an interceptor, this class lets Ratis install only an upload that was verified. Thread-safe.
+ * Receives the snapshots that {@link SnapshotUpload} sends to this process, a few at a time and one chunk of each in
+ * the heap. Ratis sees nothing of an upload, so the member answers heartbeats and votes while it writes and verifies
+ * the files. As an interceptor, this class lets Ratis install only an upload that was verified. Thread-safe.
  */
 public final class SnapshotReceiver implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotReceiver.class);

@@ -36,14 +36,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Brings one follower to a state from which the leader's log continues, in place of Ratis' own snapshot transfer.
  *
- * <p>Ratis keeps every chunk in a timer that it never cancels (Ratis: {@code StreamObserverWithTimeout#onNext}). It also
- * sends all snapshots at once, at full speed, and each from the beginning after any interruption or change of leader
- * (Ratis: {@code LogAppender#shouldInstallSnapshot}).
+ * <p>Ratis keeps every chunk in a timer that it never cancels (Ratis: {@code StreamObserverWithTimeout#onNext}). It
+ * also sends all snapshots at once, at full speed, and each from the beginning after any interruption or change of
+ * leader (Ratis: {@code LogAppender#shouldInstallSnapshot}).
  *
- * <p>An attempt runs on a thread of its own, while the appender's thread sends heartbeats. So the follower neither starts
- * an election nor hits the staging timeout, however long it waits. The attempt asks the follower what it has, waits for
- * a former leader's upload or for its own {@linkplain TransferTurns turn}, {@linkplain SnapshotUpload uploads} what is
- * missing, and has the follower {@linkplain SnapshotInstall install} it.
+ * <p>An attempt runs on a thread of its own, while the appender's thread sends heartbeats. So the follower neither
+ * starts an election nor hits the staging timeout, however long it waits. The attempt asks the follower what it has,
+ * waits for a former leader's upload or for its own {@linkplain TransferTurns turn}, {@linkplain SnapshotUpload
+ * uploads} what is missing, and has the follower {@linkplain SnapshotInstall install} it.
  */
 public final class SnapshotSender {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
@@ -83,8 +83,8 @@ public final class SnapshotSender {
     }
 
     /**
-     * Starts or continues an attempt, if one is needed, and waits for it until a heartbeat is due. Called by the appender's
-     * thread before each request.
+     * Starts or continues an attempt, if one is needed, and waits for it until a heartbeat is due. Called by the
+     * appender's thread before each request.
      *
      * @param needsSnapshot whether Ratis would send a snapshot now
      * @return whether the next request must be a heartbeat, because the log may not have what the follower needs
@@ -156,7 +156,10 @@ public final class SnapshotSender {
         }
     }
 
-    /** Returns the follower's commit index. A heartbeat without a previous entry is accepted by any follower of this term. */
+    /**
+     * Returns the follower's commit index. A heartbeat without a previous entry is accepted by any follower of this
+     * term.
+     */
     private long probe() throws IOException, StatusException, InterruptedException {
         AppendEntriesRequestProto heartbeat;
         // Ratis changes term and role under this monitor.

@@ -17,8 +17,8 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
 
 /**
- * One offer of a snapshot to a {@link SnapshotReceiver}, and the upload of the bytes that it lacks. A snapshot holds only
- * committed state, so the upload may outlast the sender's leadership. Used by one thread.
+ * One offer of a snapshot to a {@link SnapshotReceiver}, and the upload of the bytes that it lacks. A snapshot holds
+ * only committed state, so the upload may outlast the sender's leadership. Used by one thread.
  */
 final class SnapshotUpload implements AutoCloseable {
     /** Small enough that the garbage collector treats a chunk as an ordinary object in a heap of any size. */

@@ -16,11 +16,11 @@ import org.apache.ratis.util.AutoCloseableLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures, evicts and purges the segments of one Ratis log. Ratis has no API for this, so its package-private methods are
- * called by reflection. Thread-safe.
+ * Measures, evicts and purges the segments of one Ratis log. Ratis has no API for this, so its package-private methods
+ * are called by reflection. Thread-safe.
  *
- * <p>Only closed segments are evicted. Ratis could read an evicted entry of the open segment back from its file, but that
- * read fails if the log writer appends to the file or renames it meanwhile. So the open segment is closed first.
+ * <p>Only closed segments are evicted. Ratis could read an evicted entry of the open segment back from its file, but
+ * that read fails if the log writer appends to the file or renames it meanwhile. So the open segment is closed first.
  */
 public final class CachedSegments {
 
@@ -88,7 +88,10 @@ public final class CachedSegments {
         return new LogCacheRules.Usage(closedBytes, openBytes);
     }
 
-    /** Evicts the segments that end before the index and whose files are closed, except the one with the entry to apply next. */
+    /**
+     * Evicts the segments that end before the index and whose files are closed, except the one with the entry to apply
+     * next.
+     */
     public void evictBefore(long index, long nextToApply) throws ReflectiveOperationException {
         long last = Math.min(index - 1, RatisInternals.evictionLimit(log).get());
         for (Segment segment : segments()) {

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a leader from replacing entries that this member knows to be committed. Raft rules such a leader out, unless a
- * voter was restored from an older copy of its disk. Ratis would truncate the entries without notice, because it forgets
- * its commit index in a restart (Ratis: {@code SegmentedRaftLog#appendImpl}).
+ * voter was restored from an older copy of its disk. Ratis would truncate the entries without notice, because it
+ * forgets its commit index in a restart (Ratis: {@code SegmentedRaftLog#appendImpl}).
  *
  * <p>Invariant: a request that contradicts the committed log never reaches Ratis, and neither does any later one. No
  * request of a correct leader is a contradiction, since that leader has every entry committed up to its term.

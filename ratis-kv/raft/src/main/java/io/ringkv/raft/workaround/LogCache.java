@@ -106,8 +106,8 @@ public final class LogCache {
     }
 
     /**
-     * Runs the change unless Ratis may be installing a snapshot. An installation has ended once a later entry is applied,
-     * because installing and committing both hold the division's monitor. Call it under the lock of the log.
+     * Runs the change unless Ratis may be installing a snapshot. An installation has ended once a later entry is
+     * applied, because installing and committing both hold the division's monitor. Call it under the lock of the log.
      */
     public synchronized void unlessInstallingSnapshot(SegmentChange change) throws ReflectiveOperationException {
         if (receivedIndex < 0 || appliedIndex > receivedIndex) {

@@ -20,8 +20,9 @@ public final class LogCacheRules {
     private LogCacheRules() {}
 
     /**
-     * The first index that must stay cached: entries that are not committed yet, and entries that an up-to-date follower
-     * still needs. A follower that is dead or far behind holds nothing in the cache; it is served from the files.
+     * The first index that must stay cached: entries that are not committed yet, and entries that an up-to-date
+     * follower still needs. A follower that is dead or far behind holds nothing in the cache; it is served from the
+     * files.
      *
      * @param followerIndexes the indexes from which the leader may send to its followers
      * @param formerEnd the end of the log a short while ago; a follower that needs nothing up to it is up to date
@@ -33,7 +34,8 @@ public final class LogCacheRules {
     /**
      * Chooses the logs whose open segment is closed early, so that the open segments use at most three quarters of the
      * limit. Closing a segment costs fsyncs, so the largest are chosen, and each is larger than its even share of those
-     * three quarters. A log that still caches a closed segment is left alone, because closing another would free nothing.
+     * three quarters. A log that still caches a closed segment is left alone, because closing another would free
+     * nothing.
      *
      * @return positions in {@code logs}
      */

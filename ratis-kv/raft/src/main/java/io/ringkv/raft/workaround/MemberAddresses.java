@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tells Ratis' transport where the members of a node's groups are now. Thread-safe.
  *
- * <p>Ratis connects to the first address that it has seen for an id, and ignores a changed one in a configuration (Ratis:
- * {@code PeerProxyMap}, {@code RaftConfigurationImpl#hasNoChange}). Its channels are therefore given a target that names
- * the member, which this gRPC name resolver maps to the current address. The address in the configuration is used only
- * for a member whose current one is not known.
+ * <p>Ratis connects to the first address that it has seen for an id, and ignores a changed one in a configuration
+ * (Ratis: {@code PeerProxyMap}, {@code RaftConfigurationImpl#hasNoChange}). Its channels are therefore given a target
+ * that names the member, which this gRPC name resolver maps to the current address. The address in the configuration is
+ * used only for a member whose current one is not known.
  */
 public final class MemberAddresses extends NameResolverProvider implements AutoCloseable {
     /** gRPC has one registry of resolvers per JVM, so each node needs a scheme of its own. */
@@ -82,8 +82,8 @@ public final class MemberAddresses extends NameResolverProvider implements AutoC
     }
 
     /**
-     * Lets the node reach no member until the next {@link #update}. This keeps a process that may be a copy of a running
-     * one from asking for votes under the same id.
+     * Lets the node reach no member until the next {@link #update}. This keeps a process that may be a copy of a
+     * running one from asking for votes under the same id.
      */
     public void isolate() {
         set(null);

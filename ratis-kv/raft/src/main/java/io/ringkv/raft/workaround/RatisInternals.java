@@ -22,7 +22,9 @@ public final class RatisInternals {
         return (RaftLogIndex) EVICTION_LIMIT.get(LOG_WRITER.get(log));
     }
 
-    /** Has these classes look up their members now, so that a missing one stops the start instead of a running group. */
+    /**
+     * Has these classes look up their members now, so that a missing one stops the start instead of a running group.
+     */
     public static void check(Class<?>... users) {
         for (Class<?> user : users) {
             var unused = type(user.getName());

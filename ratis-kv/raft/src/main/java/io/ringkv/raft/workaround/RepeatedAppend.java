@@ -10,16 +10,17 @@ import org.apache.ratis.server.raftlog.RaftLog;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the invariant that a follower uses the last configuration in its log. Ratis forgets every configuration from the
- * first entry of a request on, and restores only those in the request (Ratis: {@code ServerState#updateConfiguration}).
- * A request that only repeats entries truncates nothing, so the later configurations would stay in the log, unused.
+ * Keeps the invariant that a follower uses the last configuration in its log. Ratis forgets every configuration from
+ * the first entry of a request on, and restores only those in the request (Ratis:
+ * {@code ServerState#updateConfiguration}). A request that only repeats entries truncates nothing, so the later
+ * configurations would stay in the log, unused.
  */
 final class RepeatedAppend {
     private RepeatedAppend() {}
 
     /**
-     * Returns a reply that makes the leader continue after the request's entries, or null if Ratis may have the request.
-     * The reply acknowledges nothing, so it needs neither an fsync nor a change of term.
+     * Returns a reply that makes the leader continue after the request's entries, or null if Ratis may have the
+     * request. The reply acknowledges nothing, so it needs neither an fsync nor a change of term.
      *
      * @param request has at least one entry
      */

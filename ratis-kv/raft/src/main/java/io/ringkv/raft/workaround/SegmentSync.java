@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * truncated one could have its old length.
  *
  * <p>Invariant: when an entry is acknowledged, the directory has been fsynced since its segment was created and since
- * the last truncation before it. The log writer calls {@link #beforeFlush} before each fsync of entries, and it does not
- * close or truncate a segment with unflushed entries (Ratis: {@code SegmentedRaftLogWorker#shouldFlush}).
+ * the last truncation before it. The log writer calls {@link #beforeFlush} before each fsync of entries, and it does
+ * not close or truncate a segment with unflushed entries (Ratis: {@code SegmentedRaftLogWorker#shouldFlush}).
  *
  * <p>Used only by the log writer's thread.
  */

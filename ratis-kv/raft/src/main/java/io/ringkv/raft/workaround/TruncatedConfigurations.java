@@ -19,7 +19,10 @@ public final class TruncatedConfigurations {
 
     private TruncatedConfigurations() {}
 
-    /** Adopts those of a request's configurations that are in the log but not in use. Call it after Ratis has the request. */
+    /**
+     * Adopts those of a request's configurations that are in the log but not in use. Call it after Ratis has the
+     * request.
+     */
     public static void restore(RaftServer.Division division, List<LogEntryProto> entries) {
         for (LogEntryProto entry : entries) {
             if (entry.hasConfigurationEntry()) {

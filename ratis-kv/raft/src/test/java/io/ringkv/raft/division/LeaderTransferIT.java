@@ -70,7 +70,9 @@ class LeaderTransferIT {
         assertThat(holdsMonitor).isFalse();
     }
 
-    /** Does what Ratis does when the call to the successor fails at once, which it seldom does; it has no hook for that. */
+    /**
+     * Does what Ratis does when the call to the successor fails at once, which it seldom does; it has no hook for that.
+     */
     private static void leaveTransferPending(RaftDivision leader, long successor) throws ReflectiveOperationException {
         TransferLeadershipRequest request = new TransferLeadershipRequest(
                 ClientId.randomId(),

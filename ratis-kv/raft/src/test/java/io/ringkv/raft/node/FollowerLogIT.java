@@ -111,7 +111,9 @@ class FollowerLogIT {
         assertThat(append(follower, TERM, 1).getResult()).isEqualTo(AppendResult.SUCCESS);
     }
 
-    /** Guards against a follower that replaces an entry of a former leader, and then counts votes among former voters. */
+    /**
+     * Guards against a follower that replaces an entry of a former leader, and then counts votes among former voters.
+     */
     @Test
     void usesTheVotersOfARequestThatTruncatesItsLog() throws IOException {
         RaftDivision follower = nodes.create(1, group, nodes.members(1, 2, 3));

@@ -35,8 +35,8 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Several nodes on loopback, in one process, for tests of the adapter; to be registered as an extension. Each test begins with
- * none, and those it leaves running are stopped. Members are numbered from 1.
+ * Several nodes on loopback, in one process, for tests of the adapter; to be registered as an extension. Each test
+ * begins with none, and those it leaves running are stopped. Members are numbered from 1.
  */
 public final class RaftNodes implements BeforeEachCallback, AfterEachCallback {
     private final Scheduler scheduler = new Scheduler();

@@ -238,7 +238,10 @@ class ReplicationStreamIT {
         assertThat(isInTime).isTrue();
     }
 
-    /** Runs a step when the handover has begun, which is when it first reads its clock. Returns whether it has ended before its timeout. */
+    /**
+     * Runs a step when the handover has begun, which is when it first reads its clock. Returns whether it has ended
+     * before its timeout.
+     */
     private static boolean drainAfter(RaftDivision leader, Runnable step) {
         Deadline nearlyTimeout = Deadline.afterMillis(NanoClock.system(), 29_000);
         AtomicBoolean hasBegun = new AtomicBoolean();

@@ -28,8 +28,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Whatever a disk has made of the files of a group, they are read or refused with the failure of a disk: that costs one replica,
- * any other exception would keep the whole process from starting. A run has a seed of its own, which a failure names.
+ * Whatever a disk has made of the files of a group, they are read or refused with the failure of a disk: that costs one
+ * replica, any other exception would keep the whole process from starting. A run has a seed of its own, which a failure
+ * names.
  */
 class GroupFilesFuzzIT {
     private static final long SELF = 1;

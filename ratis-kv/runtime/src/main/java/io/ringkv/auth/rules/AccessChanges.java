@@ -36,11 +36,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Applies changes to the access rules. The managers replay these decisions from their log, so a changed rule needs a new
- * feature level.
+ * Applies changes to the access rules. The managers replay these decisions from their log, so a changed rule needs a
+ * new feature level.
  *
- * <p>Invariants: while authentication is enabled, an admin can sign in. A protected keyspace has a user {@code root} with the role
- * {@code root}. The users and roles {@linkplain KeyspaceNames of a keyspace} have no right outside it.
+ * <p>Invariants: while authentication is enabled, an admin can sign in. A protected keyspace has a user {@code root}
+ * with the role {@code root}. The users and roles {@linkplain KeyspaceNames of a keyspace} have no right outside it.
  */
 public final class AccessChanges {
     /** The built-in role that has every right. */
@@ -97,8 +97,8 @@ public final class AccessChanges {
     }
 
     /**
-     * The rules after a change, with their version and member secret as before. It visits only the parts of the cluster and of the
-     * keyspaces that the change names.
+     * The rules after a change, with their version and member secret as before. It visits only the parts of the cluster
+     * and of the keyspaces that the change names.
      *
      * @throws Refused if the change is refused
      */
@@ -380,7 +380,10 @@ public final class AccessChanges {
         }
     }
 
-    /** Users of different keyspaces never meet on a key. Among 30 000 of them, two have the same tag in one cluster of ten. */
+    /**
+     * Users of different keyspaces never meet on a key. Among 30 000 of them, two have the same tag in one cluster of
+     * ten.
+     */
     private boolean mayShareTag(String name, String other) {
         String home = KeyspaceNames.keyspaceOf(name);
         String otherHome = KeyspaceNames.keyspaceOf(other);

@@ -7,7 +7,10 @@ import java.util.function.ToLongFunction;
 /** The limits on the size of the access rules. The managers replay these decisions. Pure. */
 final class AccessSizes {
     private static final int RULES_BYTES_MAX = 512 << 10;
-    /** The users and roles of keyspaces count apart, so that no tenant can use up the room of the cluster or of all others. */
+    /**
+     * The users and roles of keyspaces count apart, so that no tenant can use up the room of the cluster or of all
+     * others.
+     */
     private static final int KEYSPACE_BYTES_MAX = 256 << 10;
 
     private static final int LEVEL_5_ALL_KEYSPACES_BYTES_MAX = 1 << 20;

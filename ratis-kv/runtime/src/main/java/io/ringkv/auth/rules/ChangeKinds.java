@@ -13,7 +13,9 @@ import java.util.stream.Stream;
 public final class ChangeKinds {
     private ChangeKinds() {}
 
-    /** Whether a change needs feature level 3. An older process would apply a right in a keyspace to the native keys. */
+    /**
+     * Whether a change needs feature level 3. An older process would apply a right in a keyspace to the native keys.
+     */
     public static boolean namesKeyspace(AccessChange change) {
         AccessRules installed = change.getInstall();
         return change.hasSetKeyspace()

@@ -192,7 +192,10 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
         return shareAnId(life, source.getIdsList());
     }
 
-    /** Whether the source knows when a tenant has ended of whom this cluster only had a mirror or a fenced keyspace, or has continued a copy. */
+    /**
+     * Whether the source knows when a tenant has ended of whom this cluster only had a mirror or a fenced keyspace, or
+     * has continued a copy.
+     */
     private static boolean isDatedBy(KeyspaceContinuation source, DeletedKeyspace own) {
         return (own.getWasMirror() || own.getAccepted())
                 && !isContinued(own, source)

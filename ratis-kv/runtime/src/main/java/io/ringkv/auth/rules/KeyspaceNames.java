@@ -4,7 +4,10 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.regex.Pattern;
 
-/** The names of the users and roles that belong to a keyspace: {@code KEYSPACE/NAME}, where etcd's API knows only the NAME. */
+/**
+ * The names of the users and roles that belong to a keyspace: {@code KEYSPACE/NAME}, where etcd's API knows only the
+ * NAME.
+ */
 public final class KeyspaceNames {
     /** The user that a protected keyspace must have, and the role that manages the keyspace. */
     public static final String ROOT = KeyspaceRules.ROOT;

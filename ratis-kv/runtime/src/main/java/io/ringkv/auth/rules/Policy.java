@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One version of the access rules, prepared for look-ups. Immutable. Versions share the {@linkplain KeyspaceRules#parts parts} that
- * are equal, so a change costs only as much as the parts that it touches.
+ * One version of the access rules, prepared for look-ups. Immutable. Versions share the {@linkplain KeyspaceRules#parts
+ * parts} that are equal, so a change costs only as much as the parts that it touches.
  */
 public final class Policy {
     /** The policy of a cluster that never had users. */
@@ -89,7 +89,10 @@ public final class Policy {
         this(null, rules, List.of());
     }
 
-    /** Copies a policy, if there is one, with the fields and the parts of these rules. It lacks the other parts that are named. */
+    /**
+     * Copies a policy, if there is one, with the fields and the parts of these rules. It lacks the other parts that are
+     * named.
+     */
     private Policy(@Nullable Policy base, AccessRules rules, Collection<String> replaced) {
         PersistentMap<String, Part> all = base == null ? new PersistentMap<>(String::compareTo) : base.parts;
         PersistentMap<String, ByteString> guarded =
@@ -292,7 +295,10 @@ public final class Policy {
         return !deleted(keyspace).accepts(issuedMillis) && isTenantOf(user, keyspace);
     }
 
-    /** Whether a user is bound to this keyspace and is no admin, so that its certificate belongs to one owner of the name. */
+    /**
+     * Whether a user is bound to this keyspace and is no admin, so that its certificate belongs to one owner of the
+     * name.
+     */
     public boolean isTenantOf(String user, String keyspace) {
         return user(user).getKeyspace().equals(keyspace)
                 && !user(user).getRolesList().contains(Rights.ADMIN_ROLE);

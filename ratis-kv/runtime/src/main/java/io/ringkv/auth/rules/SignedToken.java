@@ -12,8 +12,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The token that an etcd client gets for its password: {@code USER.EXPIRY.SIGNATURE}. Every server can check it. It is signed
- * with the user's token secret of the {@code Policy} and the password hash, so it ends when the password changes. Pure.
+ * The token that an etcd client gets for its password: {@code USER.EXPIRY.SIGNATURE}. Every server can check it. It is
+ * signed with the user's token secret of the {@code Policy} and the password hash, so it ends when the password
+ * changes. Pure.
  */
 public final class SignedToken {
     private static final Duration LIFETIME = Duration.ofHours(1);
@@ -38,7 +39,9 @@ public final class SignedToken {
                 : new Parsed(Claim.MALFORMED, Instant.MIN);
     }
 
-    /** The name of a keyspace's user may have any character. It is sent in Base64, after a mark that no other name has. */
+    /**
+     * The name of a keyspace's user may have any character. It is sent in Base64, after a mark that no other name has.
+     */
     private static String inHeader(String name) {
         return KeyspaceNames.isName(name)
                 ? "~" + Base64.getUrlEncoder().withoutPadding().encodeToString(name.getBytes(StandardCharsets.UTF_8))

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The addresses at which one process reaches the managers: the registered ones, unless a manager has answered elsewhere.
- * Managers must find each other before they can log a new address, so the shard map alone is not enough.
+ * The addresses at which one process reaches the managers: the registered ones, unless a manager has answered
+ * elsewhere. Managers must find each other before they can log a new address, so the shard map alone is not enough.
  *
  * <p>Invariant: a manager that answers at its known address is never looked for at another, so a copy of its data
  * directory cannot take its place.
@@ -38,7 +38,8 @@ public final class ManagerAddressBook {
     }
 
     /**
-     * Takes in how the managers described themselves when all {@linkplain #all known addresses}, and others, were asked.
+     * Takes in how the managers described themselves when all {@linkplain #all known addresses}, and others, were
+     * asked.
      *
      * @return the managers that are now known at other addresses than before
      */

@@ -35,12 +35,12 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds managers that have new addresses, and answers other processes that look for them.
  *
- * <p>A round asks all addresses at which a manager may run who they are. Only what a manager says about itself enters the
- * {@link ManagerAddressBook}; what others say is a hint, and is asked in the next round. A process that searches sends its
- * own hints along, so it is enough that one side knows the address of the other.
+ * <p>A round asks all addresses at which a manager may run who they are. Only what a manager says about itself enters
+ * the {@link ManagerAddressBook}; what others say is a hint, and is asked in the next round. A process that searches
+ * sends its own hints along, so it is enough that one side knows the address of the other.
  *
- * <p>Both sides name their ring epoch. So a server finds a group that a recovery has created, and a member of the replaced
- * group finds that it is obsolete.
+ * <p>Both sides name their ring epoch. So a server finds a group that a recovery has created, and a member of the
+ * replaced group finds that it is obsolete.
  *
  * <p>Threading: {@link #search} and {@link #followHints} belong to the owner's thread; the service runs on any.
  */
@@ -136,7 +136,9 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
         ask(others, request);
     }
 
-    /** Starts a round if another process has sent new hints. It sends none itself, so hints do not go back and forth. */
+    /**
+     * Starts a round if another process has sent new hints. It sends none itself, so hints do not go back and forth.
+     */
     public void followHints() {
         synchronized (hints) {
             if (hints.isEmpty()) {

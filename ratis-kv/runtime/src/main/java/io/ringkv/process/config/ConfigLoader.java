@@ -50,7 +50,8 @@ public final class ConfigLoader {
     /**
      * Adds the values of a YAML file. Keys may be dotted or nested.
      *
-     * @throws RingKvException {@code CONFIG_FILE_UNREADABLE}, {@code UNKNOWN_CONFIG_KEY} or {@code INVALID_CONFIG_VALUE}
+     * @throws RingKvException {@code CONFIG_FILE_UNREADABLE}, {@code UNKNOWN_CONFIG_KEY} or
+     *     {@code INVALID_CONFIG_VALUE}
      */
     public ConfigLoader file(Path yaml) {
         YamlSource.read(yaml).forEach((key, value) -> {
@@ -103,7 +104,10 @@ public final class ConfigLoader {
         return this;
     }
 
-    /** Adds the values that another configuration was given for these settings, with their origins and a file's precedence. */
+    /**
+     * Adds the values that another configuration was given for these settings, with their origins and a file's
+     * precedence.
+     */
     public ConfigLoader inherit(Config other) {
         for (Setting<?> setting : other.settings().all()) {
             if (!other.origin(setting).equals(Origin.DEFAULT)) {

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Cancels calls whose request does not arrive completely within a timeout. gRPC buffers a partial message indefinitely,
- * so a few thousand of them would exhaust memory. Applies to methods that take a single request.
- * The timeout starts when the server asks for the request, which it does only after it has checked the password. Thread-safe.
+ * so a few thousand of them would exhaust memory. Applies to methods that take a single request. The timeout starts
+ * when the server asks for the request, which it does only after it has checked the password. Thread-safe.
  */
 public final class ArrivalLimit implements ServerInterceptor {
     private final EventLoopGroup loops;

@@ -175,8 +175,8 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
     }
 
     /**
-     * Both the changes and the subscribers grow with the cluster, so a message for each pair would be quadratic. Many subscribers
-     * therefore get the changes in batches, which collect for half a millisecond per subscriber.
+     * Both the changes and the subscribers grow with the cluster, so a message for each pair would be quadratic. Many
+     * subscribers therefore get the changes in batches, which collect for half a millisecond per subscriber.
      */
     private void sendChanges() {
         if (watchers.size() <= FEW_WATCHERS) {

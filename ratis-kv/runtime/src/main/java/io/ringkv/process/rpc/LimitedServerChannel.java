@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A listening socket that takes its connections from a pool that all ports share.
  *
- * <p>Invariant: a full port still accepts a new connection for a moment, so that a health probe is answered. Such <em>excess</em>
- * connections are few, and each new one displaces the oldest.
+ * <p>Invariant: a full port still accepts a new connection for a moment, so that a health probe is answered. Such
+ * <em>excess</em> connections are few, and each new one displaces the oldest.
  */
 public final class LimitedServerChannel extends NioServerSocketChannel {
     private static final Logger LOG = LoggerFactory.getLogger(LimitedServerChannel.class);
@@ -36,7 +36,10 @@ public final class LimitedServerChannel extends NioServerSocketChannel {
     /** Longer than the timeout of a probe. */
     private static final int EXCESS_SECONDS = 10;
 
-    /** Firewalls and load balancers forget a connection after a minute or more without packets. The system's default is two hours. */
+    /**
+     * Firewalls and load balancers forget a connection after a minute or more without packets. The system's default is
+     * two hours.
+     */
     private static final int KEEP_ALIVE_SECONDS = 20;
 
     private final FairPool connections;

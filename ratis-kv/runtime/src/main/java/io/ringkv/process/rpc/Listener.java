@@ -58,8 +58,8 @@ public final class Listener implements AutoCloseable {
     private static final long REQUEST_MILLIS_MAX = 10_000;
 
     /**
-     * Most calls that one connection may have open. A client has a few streams and calls for information; each may hold the
-     * beginning of a large message.
+     * Most calls that one connection may have open. A client has a few streams and calls for information; each may hold
+     * the beginning of a large message.
      */
     private static final int CALLS_PER_CONNECTION_MAX = 128;
 
@@ -153,7 +153,8 @@ public final class Listener implements AutoCloseable {
     }
 
     /**
-     * Returns a view of the loops on which a batch stream to this listener stays inside the process, with the rights of a member.
+     * Returns a view of the loops on which a batch stream to this listener stays inside the process, with the rights of
+     * a member.
      *
      * @param advertised the address of this listener in the shard map
      */

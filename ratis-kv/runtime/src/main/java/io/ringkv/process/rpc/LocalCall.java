@@ -24,10 +24,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A streaming call to a service of this process, without a socket. Both ends keep their own event loop, their marshallers and gRPC's
- * flow control, so neither can tell the difference. Each end must call from its loop, except to request messages.
+ * A streaming call to a service of this process, without a socket. Both ends keep their own event loop, their
+ * marshallers and gRPC's flow control, so neither can tell the difference. Each end must call from its loop, except to
+ * request messages.
  *
- * <p>Invariant: messages arrive in order and at most once, and each listener is told exactly once that the call has ended.
+ * <p>Invariant: messages arrive in order and at most once, and each listener is told exactly once that the call has
+ * ended.
  */
 final class LocalCall<Q, P> extends ClientCall<Q, P> {
     private static final Logger LOG = LoggerFactory.getLogger(LocalCall.class);
@@ -192,7 +194,9 @@ final class LocalCall<Q, P> extends ClientCall<Q, P> {
         }
     }
 
-    /** The messages of one direction. Its methods may be called on any thread; its state belongs to the receiver's loop. */
+    /**
+     * The messages of one direction. Its methods may be called on any thread; its state belongs to the receiver's loop.
+     */
     private static final class Pipe {
         private final Executor loop;
         private final Consumer<byte[]> receiver;

@@ -7,8 +7,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A timeout for a peer that does not count this process's own delay. It runs in steps, each of which starts when the previous one has
- * run. So a pause or a busy event loop uses up at most one step, and the loop reads its sockets between any two.
+ * A timeout for a peer that does not count this process's own delay. It runs in steps, each of which starts when the
+ * previous one has run. So a pause or a busy event loop uses up at most one step, and the loop reads its sockets
+ * between any two.
  */
 public final class PeerTimeout implements Runnable {
     private static final int STEPS = 10;

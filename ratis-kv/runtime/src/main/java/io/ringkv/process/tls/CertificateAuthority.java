@@ -49,8 +49,8 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A CA in a directory, as the files {@code ca.crt} and {@code ca.key}. It writes each certificate there as {@code
- * NAME.crt} and {@code NAME.key}, replacing existing files. Keys are ECDSA P-256. Used by one thread.
+ * A CA in a directory, as the files {@code ca.crt} and {@code ca.key}. It writes each certificate there as
+ * {@code NAME.crt} and {@code NAME.key}, replacing existing files. Keys are ECDSA P-256. Used by one thread.
  *
  * <p>Creating an instance touches no file.
  */

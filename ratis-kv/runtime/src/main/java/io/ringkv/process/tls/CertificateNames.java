@@ -72,7 +72,10 @@ final class CertificateNames {
         }
     }
 
-    /** The ids of the keyspaces to which a certificate is bound, in lower case. If its names cannot be read, it has one that is no id. */
+    /**
+     * The ids of the keyspaces to which a certificate is bound, in lower case. If its names cannot be read, it has one
+     * that is no id.
+     */
     static List<String> keyspaceIds(X509Certificate certificate) {
         try {
             return alternatives(certificate, URI).stream()

@@ -25,7 +25,9 @@ import javax.net.ssl.SSLSession;
 
 /** Begins each connection of a gRPC port with TLS or plaintext, depending on its first byte. */
 final class GrpcHandshake implements ProtocolNegotiator {
-    /** An ALPN protocol that is never selected. A member offers it to ask for the member certificate; it proves nothing. */
+    /**
+     * An ALPN protocol that is never selected. A member offers it to ask for the member certificate; it proves nothing.
+     */
     static final String MEMBER_PROTOCOL = "ringkv-member/1";
 
     private static final int RECORD_HEADER_BYTES = 5;

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param member whether the peer is a server or manager of this cluster
  * @param commonName of the peer's verified certificate, or else its alternative name; null unless it has exactly one
  * @param issuedMillis when that certificate was issued; 0 if that is not known
- * @param keyspaceIds the keyspaces to which that certificate is bound, as it spells their ids; empty if it carries only a name
+ * @param keyspaceIds the keyspaces to which that certificate is bound, as it spells their ids; empty if it carries only
+ *     a name
  */
 public record PeerIdentity(
         boolean encrypted, boolean member, @Nullable String commonName, long issuedMillis, List<String> keyspaceIds) {

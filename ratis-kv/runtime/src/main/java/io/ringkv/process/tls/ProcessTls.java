@@ -72,7 +72,10 @@ public final class ProcessTls {
                 : new TlsFiles<>(config.files(), content -> prepare(content, advertiseHost));
     }
 
-    /** Reloads the files every second, until the lane is closed. New connections use the new content, and open ones are not affected. */
+    /**
+     * Reloads the files every second, until the lane is closed. New connections use the new content, and open ones are
+     * not affected.
+     */
     public void reloadIn(Scheduler.Lane lane) {
         if (files != null) {
             lane.repeat(files::reload, RELOAD_MILLIS);

@@ -2,7 +2,9 @@ package io.ringkv.process.tls;
 
 import java.util.Locale;
 
-/** How a process uses TLS. Processes in neighbouring modes can talk to each other, so a cluster can move step by step. */
+/**
+ * How a process uses TLS. Processes in neighbouring modes can talk to each other, so a cluster can move step by step.
+ */
 public enum TlsMode {
     /** Accepts and sends only plaintext. */
     OFF,

@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What has lately changed among the keyspaces of one replica. It compares the states that it is shown, so applying the log pays nothing
- * for it, and an idle keyspace is not visited. Thread-safe.
+ * What has lately changed among the keyspaces of one replica. It compares the states that it is shown, so applying the
+ * log pays nothing for it, and an idle keyspace is not visited. Thread-safe.
  */
 public final class KeyspaceActivity {
     /** A reader that lags by more changes gets the whole list. */

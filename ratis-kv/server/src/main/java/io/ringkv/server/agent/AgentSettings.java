@@ -6,15 +6,16 @@ import java.util.List;
 /**
  * Settings for a server's communication with the manager.
  *
- * @param joinAddresses client addresses of any managers or servers of the cluster; one live address is enough, and a node may have none
+ * @param joinAddresses client addresses of any managers or servers of the cluster; one live address is enough, and a
+ *     node may have none
  * @param heartbeatMillis heartbeat interval. A small value loads the managers; with a large one, a pause is mistaken
  *     for a failure
  * @param fastHeartbeatMillis heartbeat interval while instructions are being executed
  * @param callTimeoutMillis timeout of a call to a manager
  * @param retryMinMillis backoff after the first failure; doubles with each further one
  * @param retryMaxMillis maximum backoff
- * @param watchIdleMillis a shard map subscription that is idle for this long is moved to another source; managers
- *     send a keepalive every 2 s
+ * @param watchIdleMillis a shard map subscription that is idle for this long is moved to another source; managers send
+ *     a keepalive every 2 s
  */
 public record AgentSettings(
         List<HostPort> joinAddresses,

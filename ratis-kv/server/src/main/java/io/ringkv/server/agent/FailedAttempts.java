@@ -10,7 +10,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Remembers why each address has failed since the last success, and says what the server waits for. Not thread-safe. */
+/**
+ * Remembers why each address has failed since the last success, and says what the server waits for. Not thread-safe.
+ */
 final class FailedAttempts {
     /** Keeps the message readable. */
     private static final int NAMED_MAX = 8;

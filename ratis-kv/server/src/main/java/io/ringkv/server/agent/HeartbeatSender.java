@@ -150,8 +150,8 @@ final class HeartbeatSender {
     }
 
     /**
-     * Sends a heartbeat that announces the shutdown to all managers, because there is no time to search for a new leader. The
-     * future completes even if calls fail.
+     * Sends a heartbeat that announces the shutdown to all managers, because there is no time to search for a new
+     * leader. The future completes even if calls fail.
      */
     CompletableFuture<Void> announceStop() {
         isStopping = true;

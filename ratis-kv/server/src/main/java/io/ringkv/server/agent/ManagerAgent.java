@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  * shard map up to date and on disk. Nothing else in the server waits for a manager; without one, the server keeps
  * serving unchanged.
  *
- * <p>Threading: all work runs in the agent's lane, and calls are asynchronous. Public methods may be called from
- * any thread.
+ * <p>Threading: all work runs in the agent's lane, and calls are asynchronous. Public methods may be called from any
+ * thread.
  */
 public final class ManagerAgent implements AutoCloseable {
 

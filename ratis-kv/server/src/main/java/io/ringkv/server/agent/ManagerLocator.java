@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the addresses of the managers, from the shard map, the address book and the join addresses. Does no I/O; confined to
- * the agent's thread.
+ * Tracks the addresses of the managers, from the shard map, the address book and the join addresses. Does no I/O;
+ * confined to the agent's thread.
  */
 final class ManagerLocator {
 

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets {@code ringkv manager recover} read this server's ledger and fence the old managers.
- * Thread-safe; requests run one at a time on a thread of their own, because they wait for the disk.
+ * Lets {@code ringkv manager recover} read this server's ledger and fence the old managers. Thread-safe; requests run
+ * one at a time on a thread of their own, because they wait for the disk.
  */
 public final class ManagerRecoveryService extends ManagerRecoveryGrpc.ManagerRecoveryImplBase implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ManagerRecoveryService.class);

@@ -16,8 +16,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * The stream on which a barrier asks one other server. Confined to its loop.
  *
- * <p>Invariant: each listener gets the reply to its own request, or one failure. Replies are matched by their order, so a timeout ends
- * the whole stream.
+ * <p>Invariant: each listener gets the reply to its own request, or one failure. Replies are matched by their order, so
+ * a timeout ends the whole stream.
  */
 final class ConfirmationStream extends ClientCall.Listener<ConfirmTermsReply> {
     private record Pending(PeerConfirmations.Listener listener, long deadlineNanos) {}

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * Sends term confirmation requests over gRPC, with one lazily opened connection per server, all on one event loop.
  * Confined to that loop, except for {@link #close}.
  *
- * <p>Rounds use a {@link ConfirmationStream} while there is one, and otherwise single calls, which every release answers.
+ * <p>Rounds use a {@link ConfirmationStream} while there is one, and otherwise single calls, which every release
+ * answers.
  */
 public final class GrpcPeerConfirmations implements PeerConfirmations, AutoCloseable {
     /**

@@ -19,8 +19,8 @@ final class PeerChoice {
      *
      * @param shards voters of each shard in the round
      * @param self the asking server, which needs no call
-     * @param least servers to ask only if the others do not suffice, the last of them last of all. The others come in the
-     *     order of their ids, beginning after the asking server, so that not all servers ask the same one
+     * @param least servers to ask only if the others do not suffice, the last of them last of all. The others come in
+     *     the order of their ids, beginning after the asking server, so that not all servers ask the same one
      * @return servers to ask; they may not suffice for a shard that cannot be confirmed at all
      */
     static Set<ServerId> fewest(Collection<VoterSets> shards, ServerId self, List<ServerId> least) {

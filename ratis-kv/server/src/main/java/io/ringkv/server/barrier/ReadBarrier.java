@@ -25,7 +25,10 @@ public interface ReadBarrier extends AutoCloseable {
             return Waiter.class;
         }
 
-        /** Whether it only proves a replica's freshness. No client waits for it, so a leader does not step down if it times out. */
+        /**
+         * Whether it only proves a replica's freshness. No client waits for it, so a leader does not step down if it
+         * times out.
+         */
         default boolean isProof() {
             return false;
         }
@@ -42,8 +45,8 @@ public interface ReadBarrier extends AutoCloseable {
     }
 
     /**
-     * Refuses the reads that wait for a confirmation, and all that come later. Those that wait for their replica to apply
-     * are answered by it, at the latest when it closes. Close the barrier before the loop it lives on.
+     * Refuses the reads that wait for a confirmation, and all that come later. Those that wait for their replica to
+     * apply are answered by it, at the latest when it closes. Close the barrier before the loop it lives on.
      */
     @Override
     void close();

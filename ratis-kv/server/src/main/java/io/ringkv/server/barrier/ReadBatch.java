@@ -27,9 +27,7 @@ final class ReadBatch {
     private final List<ReadBarrier.Waiter> reads = new ArrayList<>();
     private final AtomicBoolean answered = new AtomicBoolean();
 
-    /**
-     * @param waiters the count of all waiting reads, which already includes those added to this batch
-     */
+    /** @param waiters the count of all waiting reads, which already includes those added to this batch */
     ReadBatch(ShardReplica replica, AtomicInteger waiters, BarrierMetrics metrics) {
         this.replica = replica;
         this.waiters = waiters;

@@ -4,9 +4,9 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Decides how long reads wait for others to share their round. A round costs more than a read, and separate clients cannot batch their
- * reads themselves. So while many clients are reading, a round waits for as many reads as a quarter of them. With few clients it never
- * waits. A later start does not affect linearizability. Pure: the time is passed in.
+ * Decides how long reads wait for others to share their round. A round costs more than a read, and separate clients
+ * cannot batch their reads themselves. So while many clients are reading, a round waits for as many reads as a quarter
+ * of them. With few clients it never waits. A later start does not affect linearizability. Pure: the time is passed in.
  */
 final class RoundLinger {
     /** Clients are counted in intervals so short that the awaited reads arrive within about a millisecond. */

@@ -33,7 +33,9 @@ final class RoundSender {
     private final RoundListener listener;
     private final HedgeTimer hedge;
 
-    /** Servers that were late or failed once, the latest of them last. They are asked when the others do not suffice. */
+    /**
+     * Servers that were late or failed once, the latest of them last. They are asked when the others do not suffice.
+     */
     private final List<ServerId> least = new ArrayList<>();
 
     private boolean closed;

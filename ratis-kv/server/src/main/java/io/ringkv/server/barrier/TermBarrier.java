@@ -30,19 +30,19 @@ import org.slf4j.LoggerFactory;
  * A read arrives at time t at the leader of term T. A round that begins after t does this:
  *
  * <ol>
- *   <li>The leader notes, in this order: its division is RUNNING; its term T; that it leads and has applied the start-up
- *       entry of T; that its term still is T; its commit index c; the voters V of its newest configuration, and those of
- *       the outgoing one while a change is under way.
+ *   <li>The leader notes, in this order: its division is RUNNING; its term T; that it leads and has applied the
+ *       start-up entry of T; that its term still is T; its commit index c; the voters V of its newest configuration,
+ *       and those of the outgoing one while a change is under way.
  *   <li>It sends a fresh request to voters: is your current term for this group T? A voter looks its division up, reads
  *       its term, and then requires the same division to be RUNNING.
- *   <li>With a majority of YES (the leader counts itself where it is a voter; of both voter sets in a change), it checks
- *       again that it still leads in T, waits until it has applied c, and reads its store.
+ *   <li>With a majority of YES (the leader counts itself where it is a voter; of both voter sets in a change), it
+ *       checks again that it still leads in T, waits until it has applied c, and reads its store.
  * </ol>
  *
  * Claim: every write that was acknowledged before t is in what the read sees.
  *
- * <p>Suppose a leader of a term above T committed anything before t. It was elected by a majority of voters, each of which
- * had raised its term above T and made that durable before it granted its vote (in Ratis a voter raises its term,
+ * <p>Suppose a leader of a term above T committed anything before t. It was elected by a majority of voters, each of
+ * which had raised its term above T and made that durable before it granted its vote (in Ratis a voter raises its term,
  * persists it and then replies, under the division's lock; pre-votes change no term). Terms never fall, restarts
  * included. So before t a majority had a term above T. The YES of the round were given after t, by a majority. Two
  * majorities share a voter, who would have had to be in term T after having been above it: a contradiction. Membership
@@ -51,10 +51,10 @@ import org.slf4j.LoggerFactory;
  * leader's log before its start-up entry, which is applied; those of T were committed by this leader itself, so their
  * index is at most c. Both are applied before the store is read.
  *
- * <p>What the argument needs, and where it is kept: answers count only for the round that asked and from the server that
- * was meant (number and id travel in both directions); a question is sent after the read arrived (reads that come while a
- * round is under way wait for the next one of their shard); the applied index is published after the store commit.
- * Nothing here looks at a clock to decide that a read may be served; timeouts only refuse.
+ * <p>What the argument needs, and where it is kept: answers count only for the round that asked and from the server
+ * that was meant (number and id travel in both directions); a question is sent after the read arrived (reads that come
+ * while a round is under way wait for the next one of their shard); the applied index is published after the store
+ * commit. Nothing here looks at a clock to decide that a read may be served; timeouts only refuse.
  *
  * <h2>Implementation</h2>
  *
@@ -65,10 +65,11 @@ import org.slf4j.LoggerFactory;
  * read for the finished one.
  *
  * <p>An answer with a higher term is conclusive: the waiting reads get NOT_LEADER, and the shard asks no more until its
- * own term or role changes. Missing answers also fail the reads. A leader for which that goes on for {@link
- * BarrierSettings#deposeAfterMillis()} steps down: Ratis itself does not check for a majority while a new voter is being
- * caught up, and a voter in a higher term whom the leader reaches here but not through Ratis would never depose it.
- * Missing answers to proofs of freshness alone do not count: on an overloaded machine they would depose every leader.
+ * own term or role changes. Missing answers also fail the reads. A leader for which that goes on for
+ * {@link BarrierSettings#deposeAfterMillis()} steps down: Ratis itself does not check for a majority while a new voter
+ * is being caught up, and a voter in a higher term whom the leader reaches here but not through Ratis would never
+ * depose it. Missing answers to proofs of freshness alone do not count: on an overloaded machine they would depose
+ * every leader.
  *
  * <p>Threading: rounds and waiting reads belong to one event loop; {@link #confirm} may be called by any thread. A
  * server with several loops has a barrier on each ({@link #onLoop}).

@@ -11,12 +11,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes the entries of all shards of a server together, in rounds, and releases their replies together. The entries of a
- * round then share one frame to a follower, and its replies one frame to a client, whose next writes again arrive together.
+ * Proposes the entries of all shards of a server together, in rounds, and releases their replies together. The entries
+ * of a round then share one frame to a follower, and its replies one frame to a client, whose next writes again arrive
+ * together.
  *
- * <p>A round begins when the previous one has ended and {@link LingerPolicy} allows it. It ends when all its entries are
- * decided, or after a timeout, so that a slow shard delays the others only briefly. An entry that is large enough is proposed
- * at once, outside of any round.
+ * <p>A round begins when the previous one has ended and {@link LingerPolicy} allows it. It ends when all its entries
+ * are decided, or after a timeout, so that a slow shard delays the others only briefly. An entry that is large enough
+ * is proposed at once, outside of any round.
  *
  * <p>Thread-safe. Batchers are called to propose and to reply without this object's lock.
  */

@@ -3,16 +3,17 @@ package io.ringkv.server.batch;
 import static com.google.common.base.Preconditions.checkArgument;
 
 /**
- * Decides when the queued operations of a server are proposed as a round of {@link GroupCommit}. Pure: the time is passed in.
+ * Decides when the queued operations of a server are proposed as a round of {@link GroupCommit}. Pure: the time is
+ * passed in.
  *
  * <p>While a round is in flight, all operations wait. If it completes with {@code k} operations while {@code q} more
  * are queued, closed-loop callers will soon have sent {@code k + q}. The next round waits for that many, but no longer
  * than the linger time, and no longer than the completed round took from proposal to results. Without this wait, the
  * callers split into two alternating cohorts with entries half as large, and an entry costs far more than an operation.
  *
- * <p>Under a light load nothing waits. If the
- * expected callers do not come back, a write waits at most as long as if it had just missed a round: about a
- * millisecond on an idle cluster, and up to the linger time on a loaded one, where large entries matter most.
+ * <p>Under a light load nothing waits. If the expected callers do not come back, a write waits at most as long as if it
+ * had just missed a round: about a millisecond on an idle cluster, and up to the linger time on a loaded one, where
+ * large entries matter most.
  *
  * @param expectedOperations propose as soon as this many operations are queued; 1 or more
  * @param untilNanos clock reading at which the queued operations are proposed regardless of their number

@@ -23,9 +23,7 @@ public abstract class PendingWrite {
     /** Later arrivals of the same operation, which get the same outcome. Guarded like the deadline. */
     private @Nullable PendingWrite nextDuplicate;
 
-    /**
-     * @param deadlineNanos reading of the batcher's clock after which the write is no longer proposed
-     */
+    /** @param deadlineNanos reading of the batcher's clock after which the write is no longer proposed */
     protected PendingWrite(WriteOperation operation, long deadlineNanos) {
         this.operation = operation;
         this.bytes = operation.bytes();

@@ -23,15 +23,16 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>Every offered write is answered exactly once. A write that was proposed but whose entry has an unknown outcome
  *       is answered with {@code ATTEMPT_IN_DOUBT}, never with a definite rejection.
- *   <li>Writes of one {@linkplain PendingWrite#lane lane} enter the log in the order in which they were offered. Only a RESOLVE overtakes them.
+ *   <li>Writes of one {@linkplain PendingWrite#lane lane} enter the log in the order in which they were offered. Only a
+ *       RESOLVE overtakes them.
  *   <li>A duplicate of a queued or in-flight operation is not proposed again; it gets the outcome of the original.
  *   <li>The queue stays within {@link BatchLimits}; further writes are rejected immediately, unless they are urgent.
  *   <li>A write whose deadline passes before it is proposed is dropped.
  * </ul>
  *
- * <p>Threading: {@link #offer} may be called from any thread. {@link GroupCommit} decides when an entry is proposed
- * and when its writes are answered. The lock covers bookkeeping only: neither callbacks nor Raft are called
- * while it is held.
+ * <p>Threading: {@link #offer} may be called from any thread. {@link GroupCommit} decides when an entry is proposed and
+ * when its writes are answered. The lock covers bookkeeping only: neither callbacks nor Raft are called while it is
+ * held.
  */
 public final class ShardBatcher {
     private static final Logger LOG = LoggerFactory.getLogger(ShardBatcher.class);

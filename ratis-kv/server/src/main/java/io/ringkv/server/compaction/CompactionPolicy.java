@@ -5,16 +5,18 @@ import io.ringkv.common.time.Backoff;
 /**
  * Decides when one replica is compacted without being asked. Pure; it is consulted at regular intervals.
  *
- * <p>A compaction is due when the replica's files are much larger than its data, and so little is being written that the
- * regular snapshots will not free them soon. It writes at most twice the data and frees about as much or more.
+ * <p>A compaction is due when the replica's files are much larger than its data, and so little is being written that
+ * the regular snapshots will not free them soon. It writes at most twice the data and frees about as much or more.
  */
 final class CompactionPolicy {
-    /** A store, two copies and the log between them take about this multiple of the data; linked snapshots take less. */
+    /**
+     * A store, two copies and the log between them take about this multiple of the data; linked snapshots take less.
+     */
     private static final long TOLERATED_TIMES_DATA = 4;
 
     /**
-     * Under steady writes the log reaches back over two snapshot intervals, and a third snapshot is written before the oldest
-     * goes. Without this further multiple of the data, a compaction would follow each regular snapshot.
+     * Under steady writes the log reaches back over two snapshot intervals, and a third snapshot is written before the
+     * oldest goes. Without this further multiple of the data, a compaction would follow each regular snapshot.
      */
     private static final long MORE_TIMES_DATA_UNDER_WRITES = 3;
 

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the replicas of a server, one at a time in a lane of its own: those that {@link CompactionPolicy} selects, and
- * those that an operator names. It also starts their scrubs. Thread-safe.
+ * Compacts the replicas of a server, one at a time in a lane of its own: those that {@link CompactionPolicy} selects,
+ * and those that an operator names. It also starts their scrubs. Thread-safe.
  */
 public final class Compactor implements AutoCloseable {
     /** How often a server measures its replicas. */
@@ -147,8 +147,8 @@ public final class Compactor implements AutoCloseable {
     }
 
     /**
-     * Whether a restore has staged tables that no later entry can install. An earlier entry may need them, and no other replica could
-     * replay that one, so the log is compacted at once.
+     * Whether a restore has staged tables that no later entry can install. An earlier entry may need them, and no other
+     * replica could replay that one, so the log is compacted at once.
      */
     private boolean hasSpentTables(HostedReplica replica) {
         return !mayInstallTables(replica) && Files.exists(paths.staged(replica.group()));

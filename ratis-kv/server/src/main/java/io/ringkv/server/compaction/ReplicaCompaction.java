@@ -28,7 +28,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Used by one thread, which it blocks.
  */
 final class ReplicaCompaction {
-    /** Attempts after errors of the disk. On a full disk, an attempt does not count if it has freed space for the next. */
+    /**
+     * Attempts after errors of the disk. On a full disk, an attempt does not count if it has freed space for the next.
+     */
     private static final int ATTEMPTS = 3;
 
     /** How long to wait for a replay, a commit or a slow follower. */

@@ -46,7 +46,10 @@ public final class ReplicaRemains {
                 TableFiles.manifestIn(TableFiles.refusedOf(engine)));
     }
 
-    /** The last entry that a {@linkplain #recover recovery} reaches if the snapshots and tables are intact. It does not read those. */
+    /**
+     * The last entry that a {@linkplain #recover recovery} reaches if the snapshots and tables are intact. It does not
+     * read those.
+     */
     public LogPosition end() throws IOException {
         ReadOnlyGroup files = new ReadOnlyGroup(directory);
         LogPosition[] end = {

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rebuilds the state of one replica in a temporary store, from its newest valid snapshot and the log after it. If all
- * snapshots are damaged, it starts from the readable part of its tables, and names the key ranges that are not. It also starts
- * from its tables if they are intact, and later than the point at which the log breaks off.
+ * snapshots are damaged, it starts from the readable part of its tables, and names the key ranges that are not. It also
+ * starts from its tables if they are intact, and later than the point at which the log breaks off.
  *
  * <p>Invariant: the state is the one after some entry of the replica's log, and that is the last entry unless damage is
  * reported. Entries that the replica does not know to be committed are applied too, because a follower learns late that
@@ -172,7 +172,8 @@ final class ReplicaReplay implements AutoCloseable {
     }
 
     /**
-     * Loads what is readable of the newest tables: those of the store, or else those of a linked snapshot. Not if the log alone has all.
+     * Loads what is readable of the newest tables: those of the store, or else those of a linked snapshot. Not if the
+     * log alone has all.
      *
      * @return whether keys were lost
      */
@@ -190,7 +191,10 @@ final class ReplicaReplay implements AutoCloseable {
         return false;
     }
 
-    /** A copy of a running node may have a later store than log, or lack the snapshot. An earlier state is better than one with holes. */
+    /**
+     * A copy of a running node may have a later store than log, or lack the snapshot. An earlier state is better than
+     * one with holes.
+     */
     private boolean loadsLaterStore() {
         boolean hasLoaded = false;
         for (Path file : manifests) {
@@ -210,7 +214,10 @@ final class ReplicaReplay implements AutoCloseable {
         }
     }
 
-    /** Puts the tables in the place of the present state. Returns false if some are unreadable, and that is not accepted. */
+    /**
+     * Puts the tables in the place of the present state. Returns false if some are unreadable, and that is not
+     * accepted.
+     */
     private boolean loads(StoredTables tables, boolean acceptsLoss) {
         Path directory = store.resolve("salvaged-" + stores++);
         SnapshotHeader header = tables.stored().header();

@@ -109,7 +109,10 @@ public final class Exchange {
         onAnswer = counter;
     }
 
-    /** Whose turn the request takes in a queue: that of its keyspace, because a port is one client for all of them, or else its client's. */
+    /**
+     * Whose turn the request takes in a queue: that of its keyspace, because a port is one client for all of them, or
+     * else its client's.
+     */
     public Object lane() {
         return keyspace != null ? keyspace : sink.client();
     }
@@ -132,8 +135,8 @@ public final class Exchange {
     }
 
     /**
-     * Keeps later transactions from locking the keys of a read that has met a lock, until the read is answered. A read of one key
-     * needs no such place, because it waits only for the first lock that it meets.
+     * Keeps later transactions from locking the keys of a read that has met a lock, until the read is answered. A read
+     * of one key needs no such place, because it waits only for the first lock that it meets.
      */
     public void metLock(KeyLockQueue locks, TransactionTable.Lock lock) {
         OperationBody body = Objects.requireNonNull(read);

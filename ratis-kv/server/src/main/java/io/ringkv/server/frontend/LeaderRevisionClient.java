@@ -17,8 +17,8 @@ public interface LeaderRevisionClient {
             .setLimit(1)
             .build();
     /**
-     * Asks a server, which is believed to lead the shard, for the revision of the shard by a linearizable read that begins
-     * after this call. The answer is given on any thread, or never. Does not block.
+     * Asks a server, which is believed to lead the shard, for the revision of the shard by a linearizable read that
+     * begins after this call. The answer is given on any thread, or never. Does not block.
      */
     void askRevision(ServerId leader, ShardReplica replica, LongConsumer answer);
 }

@@ -22,7 +22,10 @@ public interface ReplySink extends ReplyTarget {
     /** Whether the client is still waiting for replies. */
     boolean isOpen();
 
-    /** Whether the client has also sent bytes in about the last second, which a slow client does and a dead one does not. */
+    /**
+     * Whether the client has also sent bytes in about the last second, which a slow client does and a dead one does
+     * not.
+     */
     default boolean isAlive() {
         return isOpen();
     }

@@ -21,9 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Divides the time of each request into stages, keeps a histogram for each stage, and logs slow requests: a sample of them, or all at the level DEBUG. Thread-safe.
+ * Divides the time of each request into stages, keeps a histogram for each stage, and logs slow requests: a sample of
+ * them, or all at the level DEBUG. Thread-safe.
  *
- * <p>Invariant: the stages of a request add up to its duration. A pause of the JVM is reported as well, and overlaps them.
+ * <p>Invariant: the stages of a request add up to its duration. A pause of the JVM is reported as well, and overlaps
+ * them.
  */
 public final class RequestStages {
     private static final Logger LOG = LoggerFactory.getLogger(RequestStages.class);
@@ -162,7 +164,10 @@ public final class RequestStages {
             begunNanos = nowNanos;
         }
 
-        /** The write is on its way to the log. Unless it is {@link #applied}, the rest of its time counts as replication. */
+        /**
+         * The write is on its way to the log. Unless it is {@link #applied}, the rest of its time counts as
+         * replication.
+         */
         public void proposed(long nowNanos) {
             begun = Stage.REPLICATION;
             begunNanos = nowNanos;

@@ -10,8 +10,8 @@ import io.ringkv.shard.ShardMeta;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps users out of a shard that is closed for a restore, and the restore out of one that is open. A shard never closes
- * again, so a read that has passed this check sees the whole backup.
+ * Keeps users out of a shard that is closed for a restore, and the restore out of one that is open. A shard never
+ * closes again, so a read that has passed this check sees the whole backup.
  */
 public final class RestoreCheck {
     private RestoreCheck() {}

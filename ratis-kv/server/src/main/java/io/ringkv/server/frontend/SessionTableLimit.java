@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Bounds a shard's session table by rejecting, in the frontend, requests that would add to a full table. It never
- * evicts: dropping a session too early could let a write be applied twice. The tables of all replicas of a server draw on one share of its memory
- * budget. Thread-safe.
+ * evicts: dropping a session too early could let a write be applied twice. The tables of all replicas of a server draw
+ * on one share of its memory budget. Thread-safe.
  */
 public final class SessionTableLimit {
     /** What a session takes on the heap beyond the bytes that {@link EngineStats#sessionBytes} counts for it. */
@@ -23,7 +23,10 @@ public final class SessionTableLimit {
     private static final int SESSION_HEAP_BYTES =
             UNCOUNTED_BYTES + SessionTable.SESSION_BYTES + SessionTable.RESULT_BYTES;
 
-    /** A shard may always have this much, so that the others cannot lock its clients out. It is part of a replica's fixed cost. */
+    /**
+     * A shard may always have this much, so that the others cannot lock its clients out. It is part of a replica's
+     * fixed cost.
+     */
     private static final int SESSIONS_MIN = 256;
 
     private static final int BYTES_MIN = 128 << 10;
@@ -46,7 +49,9 @@ public final class SessionTableLimit {
         freeBytes = Math.max(0, shareBytes - used);
     }
 
-    /** The most sessions of this shard. New sessions leave a quarter of the share to the results of those that are open. */
+    /**
+     * The most sessions of this shard. New sessions leave a quarter of the share to the results of those that are open.
+     */
     public long sessionsMax(EngineStats shard) {
         long more = Math.max(0, freeBytes - shareBytes / 4) / SESSION_HEAP_BYTES;
         return Math.max(SESSIONS_MIN, Math.min(Limits.MAX_SESSIONS, shard.sessions() + more));
@@ -58,8 +63,8 @@ public final class SessionTableLimit {
     }
 
     /**
-     * Decides about a request that may add to the table while authentication is enabled. A user who has little is admitted
-     * even to a full table, because another's requests in flight may have overshot its share.
+     * Decides about a request that may add to the table while authentication is enabled. A user who has little is
+     * admitted even to a full table, because another's requests in flight may have overshot its share.
      */
     public static @Nullable Refusal checkShare(
             EngineStats stats, TableUsage usage, int user, long sessionsMax, long bytesMax, int retryAfterMillis) {

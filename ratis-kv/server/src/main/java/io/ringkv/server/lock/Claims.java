@@ -10,9 +10,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The claims on one shard. A claim is a place in the {@link KeyLockQueue} that a transaction keeps while it reads and commits.
- * A transaction of release 0.2, or one that its caller repeats by hand, cannot ask for one, so the leader makes a claim
- * for it if it keeps losing. Thread-safe.
+ * The claims on one shard. A claim is a place in the {@link KeyLockQueue} that a transaction keeps while it reads and
+ * commits. A transaction of release 0.2, or one that its caller repeats by hand, cannot ask for one, so the leader
+ * makes a claim for it if it keeps losing. Thread-safe.
  */
 public final class Claims {
     /** A transaction counts as starving when it has met conflicts for this long, with no gap of {@link #GAP_NANOS}. */
@@ -84,8 +84,8 @@ public final class Claims {
     }
 
     /**
-     * Notes a conflict of a transaction that cannot claim its keys, and claims them for it if it is starving. The keys are idle
-     * while its client pauses, so a shard makes such claims only at intervals.
+     * Notes a conflict of a transaction that cannot claim its keys, and claims them for it if it is starving. The keys
+     * are idle while its client pauses, so a shard makes such claims only at intervals.
      */
     public void conflicted(Id id, LockSet keys, long bytes, BooleanSupplier isAlive) {
         long now = clock.nanos();

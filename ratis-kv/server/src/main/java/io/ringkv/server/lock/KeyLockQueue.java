@@ -24,12 +24,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders the requests that compete for the keys of one shard. It lives in the leader's memory and decides only when a request
- * is proposed, so losing it costs fairness and never safety. Thread-safe; turns are announced outside its lock.
+ * Orders the requests that compete for the keys of one shard. It lives in the leader's memory and decides only when a
+ * request is proposed, so losing it costs fairness and never safety. Thread-safe; turns are announced outside its lock.
  *
- * <p>While nobody waits, writes are only counted. From the first waiter on, each write takes a {@link Place}. A waiter gets its
- * turn when it is first for all its keys, the counted writes have been applied, and no prepared part or backup locks its keys.
- * Nothing that conflicts with it is then in flight, or proposed before it leaves.
+ * <p>While nobody waits, writes are only counted. From the first waiter on, each write takes a {@link Place}. A waiter
+ * gets its turn when it is first for all its keys, the counted writes have been applied, and no prepared part or backup
+ * locks its keys. Nothing that conflicts with it is then in flight, or proposed before it leaves.
  */
 public final class KeyLockQueue {
 
@@ -238,7 +238,10 @@ public final class KeyLockQueue {
         return coordinators.getOrDefault(id, () -> false).getAsBoolean();
     }
 
-    /** Takes away the places of abandoned requests, and all places once the replica has closed, in which case it returns false. */
+    /**
+     * Takes away the places of abandoned requests, and all places once the replica has closed, in which case it returns
+     * false.
+     */
     boolean sweep() {
         boolean isOpen = forgetFinishedParts();
         List<Place> all;

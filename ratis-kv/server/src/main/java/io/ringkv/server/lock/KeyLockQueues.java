@@ -7,7 +7,9 @@ import io.ringkv.server.replica.ShardReplica;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The lock queues of a server's replicas. Thread-safe; {@link #sweep} must be called every few hundred milliseconds. */
+/**
+ * The lock queues of a server's replicas. Thread-safe; {@link #sweep} must be called every few hundred milliseconds.
+ */
 public final class KeyLockQueues {
     private final NanoClock clock;
     private final FairPool budget;

@@ -12,10 +12,11 @@ import java.util.Objects;
 
 /**
  * A first-in, first-out queue for each key. A request joins the queues of all its keys at once, and is admitted when no
- * earlier request conflicts with it or waits before it. A span has no queue of its own: a request also waits for each earlier one with
- * which it conflicts through a span. Pure; not thread-safe.
+ * earlier request conflicts with it or waits before it. A span has no queue of its own: a request also waits for each
+ * earlier one with which it conflicts through a span. Pure; not thread-safe.
  *
- * <p>Invariants: admitted requests never conflict. A request waits only for earlier ones, so the oldest is always admitted.
+ * <p>Invariants: admitted requests never conflict. A request waits only for earlier ones, so the oldest is always
+ * admitted.
  */
 final class KeyQueues<T> {
     private final Map<ByteString, Line<T>> lines = new HashMap<>();
@@ -24,7 +25,10 @@ final class KeyQueues<T> {
     private final Map<T, Arrival<T>> withSpans = new LinkedHashMap<>();
     private long arrivals;
 
-    /** For each request that waits, the number of keys at which it does, and of requests for which it does because of a span. */
+    /**
+     * For each request that waits, the number of keys at which it does, and of requests for which it does because of a
+     * span.
+     */
     private final Map<T, Integer> obstacles = new HashMap<>();
 
     private record Arrival<T>(T request, LockSet locks, long number) {}
@@ -54,8 +58,9 @@ final class KeyQueues<T> {
     }
 
     /**
-     * Whether only requests that wait for an admitted claim stand in the way. The claim's transaction may pass those with keys that it
-     * could not foresee, such as the next number of a sequence. Otherwise it would lose to its successors in every attempt.
+     * Whether only requests that wait for an admitted claim stand in the way. The claim's transaction may pass those
+     * with keys that it could not foresee, such as the next number of a sequence. Otherwise it would lose to its
+     * successors in every attempt.
      */
     boolean isFreeBehind(T claim, LockSet locks) {
         LockSet claimed = Objects.requireNonNull(requests.get(claim)).locks;

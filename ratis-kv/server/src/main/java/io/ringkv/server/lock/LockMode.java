@@ -33,7 +33,10 @@ public enum LockMode {
         return lasts;
     }
 
-    /** Requests that take one step never conflict, because the log orders them. So writes of one key still share an entry. */
+    /**
+     * Requests that take one step never conflict, because the log orders them. So writes of one key still share an
+     * entry.
+     */
     boolean conflictsWith(LockMode other) {
         return (writes || other.writes) && (lasts || other.lasts);
     }

@@ -1,17 +1,17 @@
 package io.ringkv.server.main;
-import java.util.function.LongUnaryOperator;
-import io.ringkv.jvm.Warmth;
 
 import com.google.protobuf.ByteString;
 import io.netty.channel.EventLoop;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.jvm.Warmth;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.server.barrier.PeerConfirmations;
 import io.ringkv.server.probe.PeerContactTimes;
 import io.ringkv.server.probe.PeerProbes;
 import io.ringkv.server.probe.ProbeSettings;
 import io.ringkv.support.time.MajorityClock;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /** Sets up the probing of other servers. Stateless. */

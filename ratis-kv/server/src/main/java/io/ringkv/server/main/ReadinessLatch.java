@@ -12,11 +12,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the manager's verdict on whether this server's shards have their replicas back. Once they have, the server stays ready, because
- * load would make the replicas of all servers lag together. Thread-safe.
+ * Holds the manager's verdict on whether this server's shards have their replicas back. Once they have, the server
+ * stays ready, because load would make the replicas of all servers lag together. Thread-safe.
  */
 final class ReadinessLatch {
-    /** Longer than an election and a registration. Managers that stay away must not keep all servers from being ready. */
+    /**
+     * Longer than an election and a registration. Managers that stay away must not keep all servers from being ready.
+     */
     static final long MANAGER_WAIT_MILLIS = 15_000;
 
     private final ServerId self;

@@ -42,7 +42,8 @@ import java.util.function.Supplier;
  * @param electionTimeoutMinMillis lower bound of the election timeout
  * @param electionTimeoutMaxMillis upper bound of the election timeout
  * @param freeSpaceMinBytes free disk space required to open a replica
- * @param startTimeoutMillis how long the etcd, Redis and JSON lines ports stay closed after a start, unless the server is catching up
+ * @param startTimeoutMillis how long the etcd, Redis and JSON lines ports stay closed after a start, unless the server
+ *     is catching up
  * @param stopTimeoutMillis timeout for draining clients, and for transferring leaderships, at shutdown
  * @param eventLoops creates the event loops of all connections; they are closed with the server
  * @param agent settings of the manager agent

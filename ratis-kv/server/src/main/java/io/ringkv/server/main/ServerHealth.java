@@ -9,7 +9,10 @@ import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;
 import java.util.List;
 
-/** Decides when a server is ready for requests. A full disk is no reason against that: all replicas fill alike, and reads and deletes still work. */
+/**
+ * Decides when a server is ready for requests. A full disk is no reason against that: all replicas fill alike, and
+ * reads and deletes still work.
+ */
 final class ServerHealth {
     private ServerHealth() {}
 

@@ -6,7 +6,6 @@ import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
 import io.ringkv.admission.Admission;
-import io.ringkv.admission.CpuPressure;
 import io.ringkv.admission.EventLoopLag;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.auth.MemberClient;
@@ -93,8 +92,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
@@ -167,7 +164,11 @@ public final class ServerProcess implements AutoCloseable {
         this.maps = runtime.maps();
         this.meters = metrics().registry();
         this.requests = new FrontendMetrics(meters, config.frontend().slowRequest());
-        this.admission = new Admission(config.etcd().hasFairShares(), config.frontend().slowRequest(), clock, EventLoopLag.of(runtime.loops().group(), clock));
+        this.admission = new Admission(
+                config.etcd().hasFairShares(),
+                config.frontend().slowRequest(),
+                clock,
+                EventLoopLag.of(runtime.loops().group(), clock));
         ServerIdentity identity = directory.identity();
         directory.checkLabel(identity.label(), config.label());
         this.cluster = identity.cluster() == null ? ByteString.EMPTY : IdMessages.toBytes(identity.cluster());
@@ -263,7 +264,8 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /**
-     * Starts a server. Returns once its ports are bound; it joins the cluster and passes its {@link StartupGate} in the background.
+     * Starts a server. Returns once its ports are bound; it joins the cluster and passes its {@link StartupGate} in the
+     * background.
      *
      * @throws RingKvException with a code that says what is wrong: PORT_IN_USE, DATA_DIRECTORY_LOCKED,
      *     DATA_DIRECTORY_FOREIGN, DATA_DIRECTORY_UNREADABLE, ADDRESS_CHANGED
@@ -273,8 +275,8 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /**
-     * Starts a server whose components are wrapped by {@code parts}. In a node, its client port answers {@code STARTING} until
-     * {@link #serveClients} is called.
+     * Starts a server whose components are wrapped by {@code parts}. In a node, its client port answers
+     * {@code STARTING} until {@link #serveClients} is called.
      */
     public static ServerProcess start(ServerConfig config, ServerParts parts) {
         ServerFormatCheck.run(config.dataDirectory());
@@ -582,7 +584,10 @@ public final class ServerProcess implements AutoCloseable {
         return runtime.failure();
     }
 
-    /** Shuts down gracefully: drains the gateway's clients, transfers the leaderships, and then finishes the admitted requests. */
+    /**
+     * Shuts down gracefully: drains the gateway's clients, transfers the leaderships, and then finishes the admitted
+     * requests.
+     */
     @Override
     public void close() {
         drainGateway();
@@ -593,7 +598,10 @@ public final class ServerProcess implements AutoCloseable {
         closeQuickly();
     }
 
-    /** The first step of a graceful shutdown. The gateway's requests need this server, so they end while it still serves. */
+    /**
+     * The first step of a graceful shutdown. The gateway's requests need this server, so they end while it still
+     * serves.
+     */
     public void drainGateway() {
         announceStop();
         gateway.drain(config.stopTimeoutMillis());

@@ -4,8 +4,8 @@ import io.ringkv.common.time.Deadline;
 import io.ringkv.common.time.NanoClock;
 
 /**
- * Decides when a starting server stops waiting for its replicas. The timeout starts again whenever they apply entries, because clients
- * would make a server that is still catching up so slow that their calls time out. Not thread-safe.
+ * Decides when a starting server stops waiting for its replicas. The timeout starts again whenever they apply entries,
+ * because clients would make a server that is still catching up so slow that their calls time out. Not thread-safe.
  */
 final class StartDeadline {
     private final NanoClock clock;

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps traffic from a server that has just started. The server catches up and warms up its request paths, and only then opens its held
- * ports and reports ready. It stays ready if it falls behind later, because load would make all servers unready together.
+ * Keeps traffic from a server that has just started. The server catches up and warms up its request paths, and only
+ * then opens its held ports and reports ready. It stays ready if it falls behind later, because load would make all
+ * servers unready together.
  *
  * <p>If it makes no progress, the ports open after a timeout, so that a cluster without a majority can be inspected.
  */

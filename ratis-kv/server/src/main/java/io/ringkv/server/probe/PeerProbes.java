@@ -84,7 +84,10 @@ public final class PeerProbes {
         }
     }
 
-    /** Lets new peers vote on the time at once, so that this server's clock does not decide alone until the next period. Any thread may call it. */
+    /**
+     * Lets new peers vote on the time at once, so that this server's clock does not decide alone until the next period.
+     * Any thread may call it.
+     */
     public void mapChanged() {
         Runnable update = () -> {
             updateTargets();

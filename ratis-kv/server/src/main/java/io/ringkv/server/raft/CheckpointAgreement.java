@@ -11,12 +11,12 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the replicas of a shard take their snapshots at the same log positions, so that each has the records that another one needs
- * for a repair; see ADR 18. A replica whose snapshot is due asks the leader for a checkpoint entry, and all replicas take one at that entry.
- * Used under the lock of the state machine, except for {@link #lastIndex}.
+ * Makes the replicas of a shard take their snapshots at the same log positions, so that each has the records that
+ * another one needs for a repair; see ADR 18. A replica whose snapshot is due asks the leader for a checkpoint entry,
+ * and all replicas take one at that entry. Used under the lock of the state machine, except for {@link #lastIndex}.
  *
- * <p>Invariant: a replica leaves the agreed position alone only if its log grows or its snapshot is urgent, and no checkpoint arrives in time.
- * So the replicas of a shard that has no leader stay at theirs.
+ * <p>Invariant: a replica leaves the agreed position alone only if its log grows or its snapshot is urgent, and no
+ * checkpoint arrives in time. So the replicas of a shard that has no leader stay at theirs.
  */
 final class CheckpointAgreement {
     /** Longer than an election, and so short that the log grows by little meanwhile. */
@@ -45,7 +45,9 @@ final class CheckpointAgreement {
         this.requests = requests;
     }
 
-    /** Whether an entry is a checkpoint: an EXPIRE of no sessions, or the end of a restore, during which there are none. */
+    /**
+     * Whether an entry is a checkpoint: an EXPIRE of no sessions, or the end of a restore, during which there are none.
+     */
     static boolean isCheckpoint(byte[] entry) {
         if (entry.length > ENTRY_BYTES_MAX) {
             return false;

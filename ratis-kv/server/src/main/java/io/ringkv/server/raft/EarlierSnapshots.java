@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps earlier linked snapshots until all peers have the newest one. A peer that has stopped at an earlier checkpoint can repair its
- * busy keys only from a snapshot at that position; see ADR 18. One thread at a time.
+ * Keeps earlier linked snapshots until all peers have the newest one. A peer that has stopped at an earlier checkpoint
+ * can repair its busy keys only from a snapshot at that position; see ADR 18. One thread at a time.
  */
 final class EarlierSnapshots {
     private static final Logger LOG = LoggerFactory.getLogger(EarlierSnapshots.class);

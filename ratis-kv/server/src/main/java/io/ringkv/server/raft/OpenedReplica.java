@@ -104,7 +104,8 @@ public final class OpenedReplica {
      * Opens a replica.
      *
      * @throws LostReplicaException if the replica cannot resume from its files
-     * @throws UnrepairedStoreException if its store is damaged, and neither its own files nor its peers can replace that
+     * @throws UnrepairedStoreException if its store is damaged, and neither its own files nor its peers can replace
+     *     that
      * @throws IOException if the disk fails; trying again may help
      */
     public static OpenedReplica open(Place place, ShardEngines engines, RepairPeers peers)
@@ -169,7 +170,10 @@ public final class OpenedReplica {
         }
     }
 
-    /** Loads the newest snapshot if it has tables and the engine is behind it. Returns false if that snapshot needs a repair. */
+    /**
+     * Loads the newest snapshot if it has tables and the engine is behind it. Returns false if that snapshot needs a
+     * repair.
+     */
     private static boolean loadsTables(
             Place place, ShardEngines engines, ShardEngine engine, SnapshotDirectory snapshots) throws IOException {
         SnapshotDirectory.Snapshot newest =

@@ -56,7 +56,8 @@ public final class ReplicaRecovery {
      *
      * @param former the replica of the previous incarnation
      * @param mark creates the entry that starts the new incarnation, given the recovered state
-     * @param onLoss given the {@linkplain DataLossTracker#report report} if records were given up, because no replica has them
+     * @param onLoss given the {@linkplain DataLossTracker#report report} if records were given up, because no replica
+     *     has them
      * @throws LostReplicaException if the replica cannot resume from its files
      * @throws IOException if the log is damaged, the shard has no first entry, or the disk fails
      */
@@ -90,7 +91,10 @@ public final class ReplicaRecovery {
         }
     }
 
-    /** Applies the entry that starts the new incarnation to the recovered state, and writes the snapshot into a directory. */
+    /**
+     * Applies the entry that starts the new incarnation to the recovered state, and writes the snapshot into a
+     * directory.
+     */
     public static Recovered finish(ShardEngine engine, Function<ShardMeta, byte[]> mark, Path directory)
             throws IOException {
         ShardMeta meta = engine.reader().meta();

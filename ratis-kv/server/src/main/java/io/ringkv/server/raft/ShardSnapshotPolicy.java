@@ -10,16 +10,19 @@ import io.ringkv.store.storage.table.SnapshotKind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a shard's snapshot is linked or a spare, and adds the reasons that come from its store to those of the log. Pure.
+ * Decides whether a shard's snapshot is linked or a spare, and adds the reasons that come from its store to those of
+ * the log. Pure.
  *
- * <p>A spare lets a replica repair its store by itself, but writes the whole state. So small shards have spares, and large ones only if they
- * have too few voters to repair each other.
+ * <p>A spare lets a replica repair its store by itself, but writes the whole state. So small shards have spares, and
+ * large ones only if they have too few voters to repair each other.
  */
 record ShardSnapshotPolicy(SnapshotPolicy forLog, EngineSettings settings) {
     /** A repair leaves a group with too few voters for a while, and a spare would slow it down. */
     private static final long SPARE_AFTER_MILLIS = 600_000;
 
-    /** Spares begin with room for this many, and end with room for half as many, so that one spare does not end them. */
+    /**
+     * Spares begin with room for this many, and end with room for half as many, so that one spare does not end them.
+     */
     private static final double SPARE_ROOM = 4;
 
     /**
@@ -51,8 +54,8 @@ record ShardSnapshotPolicy(SnapshotPolicy forLog, EngineSettings settings) {
     }
 
     /**
-     * Whether the replicas take this snapshot together, at a checkpoint entry. A sole voter never does. Spares need three voters, and must be
-     * small, because all replicas write them at once.
+     * Whether the replicas take this snapshot together, at a checkpoint entry. A sole voter never does. Spares need
+     * three voters, and must be small, because all replicas write them at once.
      *
      * @param voters 0 while that is not known
      */

@@ -36,7 +36,9 @@ public final class ShardStateMachine extends LogStateMachine {
         /** This replica has stopped leading. Called under a lock of the division: must not call into it. */
         void leadershipLost();
 
-        /** Called before an entry of this feature level is applied or such a snapshot accepted. May block on the disk. */
+        /**
+         * Called before an entry of this feature level is applied or such a snapshot accepted. May block on the disk.
+         */
         void requireLevel(int level);
 
         /** This replica has failed and serves no more. */

@@ -25,16 +25,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the snapshots of one shard replica: decides on each with the {@link ShardSnapshotPolicy}, agrees on its position with the peers, has
- * the engine write it, and deletes the older ones. Used under the lock of the state machine, except for {@link #checkpointIndex}.
+ * Takes the snapshots of one shard replica: decides on each with the {@link ShardSnapshotPolicy}, agrees on its
+ * position with the peers, has the engine write it, and deletes the older ones. Used under the lock of the state
+ * machine, except for {@link #checkpointIndex}.
  *
  * <p>Invariants:
  *
  * <ul>
  *   <li>Snapshots are handed over in the order of their positions, and one that is not handed over leaves no file.
  *   <li>A snapshot is deleted only after a newer one is durable and in place.
- *   <li>Two spares are kept, which share no file with each other or with the store. Linked snapshots share most files, so an older one is
- *       kept only {@linkplain EarlierSnapshots for the peers}.
+ *   <li>Two spares are kept, which share no file with each other or with the store. Linked snapshots share most files,
+ *       so an older one is kept only {@linkplain EarlierSnapshots for the peers}.
  * </ul>
  */
 final class Snapshotter implements SnapshotRules {
@@ -177,7 +178,10 @@ final class Snapshotter implements SnapshotRules {
         return latest == SnapshotKind.LINKED || (latest == null && !isSpare(engine.storeStatus()));
     }
 
-    /** The engine has just applied a checkpoint entry. Its snapshot replaces that of an earlier one which has not had its turn. */
+    /**
+     * The engine has just applied a checkpoint entry. Its snapshot replaces that of an earlier one which has not had
+     * its turn.
+     */
     void reachedCheckpoint(long index) throws EngineFailedException {
         StoreStatus store = engine.storeStatus();
         if (ShardSnapshotPolicy.usesCheckpoints(store, peers.voters(), isSpare(store))) {
@@ -200,7 +204,8 @@ final class Snapshotter implements SnapshotRules {
     }
 
     /**
-     * Starts the snapshot that is {@link #due} once it has a position, and returns it once it is written. One that was cancelled starts again.
+     * Starts the snapshot that is {@link #due} once it has a position, and returns it once it is written. One that was
+     * cancelled starts again.
      *
      * @param isUrgent whether a compaction or a transfer waits for it
      */

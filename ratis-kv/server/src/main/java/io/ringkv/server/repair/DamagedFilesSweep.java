@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes a replica that was quarantined for a damaged store once its shard has all its voters again, because it is as large as the shard.
- * Replicas that were quarantined for another reason, or belong to an earlier incarnation, stay until an operator deletes them.
+ * Deletes a replica that was quarantined for a damaged store once its shard has all its voters again, because it is as
+ * large as the shard. Replicas that were quarantined for another reason, or belong to an earlier incarnation, stay
+ * until an operator deletes them.
  */
 public final class DamagedFilesSweep implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(DamagedFilesSweep.class);

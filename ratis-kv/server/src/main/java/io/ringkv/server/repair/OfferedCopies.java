@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The copies that a server has of one shard, held open for one repair, so that later snapshots and merges do not change them. Not thread-safe. */
+/**
+ * The copies that a server has of one shard, held open for one repair, so that later snapshots and merges do not change
+ * them. Not thread-safe.
+ */
 final class OfferedCopies implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(OfferedCopies.class);
 

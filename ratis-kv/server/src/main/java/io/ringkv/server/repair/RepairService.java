@@ -38,8 +38,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads records for the repair of another replica, from an open replica or from the files of one that is closed, damaged or lost.
- * Thread-safe; requests run one at a time on a thread of their own, because they wait for the disk.
+ * Reads records for the repair of another replica, from an open replica or from the files of one that is closed,
+ * damaged or lost. Thread-safe; requests run one at a time on a thread of their own, because they wait for the disk.
  */
 public final class RepairService extends RepairGrpc.RepairImplBase implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RepairService.class);
@@ -50,7 +50,10 @@ public final class RepairService extends RepairGrpc.RepairImplBase implements Au
 
     private static final int MANIFEST_PART_BYTES = 512 << 10;
 
-    /** Open copies hold descriptors and the space of deleted tables, and their caller may have died. It reads its whole store between two requests. */
+    /**
+     * Open copies hold descriptors and the space of deleted tables, and their caller may have died. It reads its whole
+     * store between two requests.
+     */
     private static final Duration IDLE = Duration.ofMinutes(10);
 
     private record Caller(long server, GroupId group) {}
@@ -136,7 +139,10 @@ public final class RepairService extends RepairGrpc.RepairImplBase implements Au
         return reply.build();
     }
 
-    /** Bytes of a snapshot's main file. A peer asks for one to learn whether the snapshot exists, and release 0.5 repairs its copies with them. */
+    /**
+     * Bytes of a snapshot's main file. A peer asks for one to learn whether the snapshot exists, and release 0.5
+     * repairs its copies with them.
+     */
     private ByteString readSnapshot(GroupId group, ReadRecordsRequest.SnapshotRange range) throws IOException {
         for (var snapshot : new ReadOnlyGroup(paths.raft().resolve(group.toString())).snapshots()) {
             if (snapshot.position().index() == range.getIndex() && range.getOffset() >= 0 && range.getLength() >= 0) {

@@ -84,9 +84,7 @@ public final class HostedReplica implements ShardReplica {
     private volatile Voters voters = Voters.NONE;
     private volatile Voters previousVoters = Voters.NONE;
 
-    /**
-     * @param control runs blocking work
-     */
+    /** @param control runs blocking work */
     public HostedReplica(LedgerEntry entry, NanoClock clock, MajorityClock wallClock, Executor control) {
         this.shard = entry.shard();
         this.incarnation = entry.incarnation();

@@ -11,7 +11,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Counts a replica's requests and keeps a few of their keys, so that the manager can tell whether a split would help. */
+/**
+ * Counts a replica's requests and keeps a few of their keys, so that the manager can tell whether a split would help.
+ */
 public final class LoadSample {
     /** A prime, so that a client that cycles through a few keys is not always sampled at the same one. */
     private static final int EVERY = 31;

@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What is left of the LOST replicas of a server. A shard without any other replica can be recovered from it. Thread-safe. */
+/**
+ * What is left of the LOST replicas of a server. A shard without any other replica can be recovered from it.
+ * Thread-safe.
+ */
 public final class LostReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(LostReplicas.class);
 

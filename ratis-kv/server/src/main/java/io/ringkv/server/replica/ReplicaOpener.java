@@ -204,7 +204,8 @@ public final class ReplicaOpener {
     }
 
     /**
-     * Closes a replica and does something with its files. Afterwards the replica is not opened any more, unless that failed.
+     * Closes a replica and does something with its files. Afterwards the replica is not opened any more, unless that
+     * failed.
      *
      * @return completes with false when other work is being done on it, exceptionally when the work failed
      */

@@ -150,7 +150,10 @@ public final class ReplicaPaths {
         return found;
     }
 
-    /** Moves a group's directory to the quarantine, durably, with its stores, which may be the last copies of some records. */
+    /**
+     * Moves a group's directory to the quarantine, durably, with its stores, which may be the last copies of some
+     * records.
+     */
     public void moveToQuarantine(GroupId group) throws IOException {
         Path directory = raft().resolve(group.toString());
         if (Files.exists(directory)) {

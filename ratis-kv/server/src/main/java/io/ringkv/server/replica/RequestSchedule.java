@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Shares the request rate of a keyspace among all etcd ports. A port reserves the time that some requests take at that rate, and
- * admits them when it begins. Soft state of a replica. Thread-safe.
+ * Shares the request rate of a keyspace among all etcd ports. A port reserves the time that some requests take at that
+ * rate, and admits them when it begins. Soft state of a replica. Thread-safe.
  */
 public final class RequestSchedule {
     /** Unused time is kept this long, so that the pauses between a port's reservations do not lower the rate. */

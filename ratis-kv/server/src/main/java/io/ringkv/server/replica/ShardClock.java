@@ -3,9 +3,8 @@ package io.ringkv.server.replica;
 import io.ringkv.common.time.NanoClock;
 
 /**
- * The logical time of a shard, used for all expiry: the milliseconds for which it has had a leader. A leader
- * continues from the applied shard time using a monotonic clock, so the time stops while there is no leader and never
- * jumps.
+ * The logical time of a shard, used for all expiry: the milliseconds for which it has had a leader. A leader continues
+ * from the applied shard time using a monotonic clock, so the time stops while there is no leader and never jumps.
  *
  * <p>It does not jump after a pause of the leader's process either: at most {@value #MAX_STEP_MILLIS} ms pass between
  * two readings. Otherwise idle sessions and leases would expire as soon as the process resumes, before the requests

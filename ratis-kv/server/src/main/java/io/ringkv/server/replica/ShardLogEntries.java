@@ -103,7 +103,9 @@ public final class ShardLogEntries {
                 header(meta, shardTimeMillis));
     }
 
-    /** An entry that changes no key or session, in a form that every release applies. Replicas take it as a checkpoint. */
+    /**
+     * An entry that changes no key or session, in a form that every release applies. Replicas take it as a checkpoint.
+     */
     public byte[] noOp(ShardMeta meta, long shardTimeMillis) {
         return expire(meta, shardTimeMillis, List.of());
     }

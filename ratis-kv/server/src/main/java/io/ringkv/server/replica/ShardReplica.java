@@ -83,7 +83,8 @@ public interface ShardReplica {
 
     /**
      * Runs the action once the applied index has reached {@code index}, at once when it has already; on the applying
-     * thread otherwise. When the replica closes or fails first, {@code closed} runs instead. Exactly one of the two runs.
+     * thread otherwise. When the replica closes or fails first, {@code closed} runs instead. Exactly one of the two
+     * runs.
      */
     void whenApplied(long index, Runnable action, Runnable closed);
 

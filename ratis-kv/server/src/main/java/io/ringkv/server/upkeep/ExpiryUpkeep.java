@@ -25,8 +25,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Deletes the expired keys and leases of one shard. It proposes all that is due at once and bypasses the batcher, so that clients'
- * writes wait behind the deletions in the log and cannot create deadlines faster than they are served. Runs in the upkeep lane.
+ * Deletes the expired keys and leases of one shard. It proposes all that is due at once and bypasses the batcher, so
+ * that clients' writes wait behind the deletions in the log and cannot create deadlines faster than they are served.
+ * Runs in the upkeep lane.
  */
 final class ExpiryUpkeep {
     private static final long SOON_MILLIS = 60_000;
@@ -44,10 +45,16 @@ final class ExpiryUpkeep {
 
     private static final long LOCK_WAIT_MILLIS = 2_000;
 
-    /** A single key goes at the first check after its deadline. Keys that expire all the time share an entry for this long. */
+    /**
+     * A single key goes at the first check after its deadline. Keys that expire all the time share an entry for this
+     * long.
+     */
     private static final long GATHER_MILLIS = 150;
 
-    /** How far the wall-clock time of an entry that is not applied yet may lie in the past. A full scan finds the others. */
+    /**
+     * How far the wall-clock time of an entry that is not applied yet may lie in the past. A full scan finds the
+     * others.
+     */
     private static final long IN_FLIGHT_MILLIS = 1_000;
 
     /** The longest sleep of a shard with deadlines, which also bounds how late it notices a step of the wall clock. */
@@ -76,8 +83,8 @@ final class ExpiryUpkeep {
     }
 
     /**
-     * Deletes what is due. An idle shard with deadlines also logs an empty entry now and then, because the next leader continues the shard
-     * time from the last entry.
+     * Deletes what is due. An idle shard with deadlines also logs an empty entry now and then, because the next leader
+     * continues the shard time from the last entry.
      */
     CompletableFuture<NextRun> expireDue(LedShard shard) {
         if (shard.summary().counts().indexEntries() == 0 || shard.now() < pausedUntilMillis) {
@@ -115,7 +122,10 @@ final class ExpiryUpkeep {
                 : NextRun.nothingDue();
     }
 
-    /** How long {@link #expireDue} will find nothing to do, unless an entry is applied; {@link Long#MAX_VALUE} without deadlines. */
+    /**
+     * How long {@link #expireDue} will find nothing to do, unless an entry is applied; {@link Long#MAX_VALUE} without
+     * deadlines.
+     */
     long idleMillis(LedShard shard) {
         if (shard.summary().counts().indexEntries() == 0) {
             return Long.MAX_VALUE;

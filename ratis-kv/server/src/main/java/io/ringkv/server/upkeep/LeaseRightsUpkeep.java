@@ -19,11 +19,15 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Forbids the renewal of a lease whose user has lost the right to write one of its keys on this shard. The lease keeps its remaining time, in
- * which the holder of a lock learns of the loss and stops before a successor starts. Runs in the upkeep lane.
+ * Forbids the renewal of a lease whose user has lost the right to write one of its keys on this shard. The lease keeps
+ * its remaining time, in which the holder of a lock learns of the loss and stops before a successor starts. Runs in the
+ * upkeep lane.
  */
 final class LeaseRightsUpkeep {
-    /** A write that was admitted under the former rules may still be on its way, so a second sweep follows after this time. */
+    /**
+     * A write that was admitted under the former rules may still be on its way, so a second sweep follows after this
+     * time.
+     */
     private static final long SECOND_SWEEP_MILLIS = Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS;
 
     private final Supplier<ShardCalls> calls;

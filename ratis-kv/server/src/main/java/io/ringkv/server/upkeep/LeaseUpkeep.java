@@ -33,11 +33,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the keys of one shard whose leases have ended. It looks up a lease when a key is attached to it, and from then on asks
- * the lease's shard only which leases have ended, so its work does not grow with the number of leases. Runs in the upkeep lane.
+ * Deletes the keys of one shard whose leases have ended. It looks up a lease when a key is attached to it, and from
+ * then on asks the lease's shard only which leases have ended, so its work does not grow with the number of leases.
+ * Runs in the upkeep lane.
  *
- * <p>Invariants: only a linearizable answer of its shard ends a lease; a failed read does not. Every attached lease is known to
- * have ended, or awaits a lookup or a sweep, or was alive at or after the position from which its shard is followed.
+ * <p>Invariants: only a linearizable answer of its shard ends a lease; a failed read does not. Every attached lease is
+ * known to have ended, or awaits a lookup or a sweep, or was alive at or after the position from which its shard is
+ * followed.
  */
 final class LeaseUpkeep {
 
@@ -53,7 +55,10 @@ final class LeaseUpkeep {
     private final AttachmentSweep sweep = new AttachmentSweep();
     private long attachedCount;
 
-    /** A shard that owns leases of these keys. Each has one read in flight, so that one without a leader delays no other. */
+    /**
+     * A shard that owns leases of these keys. Each has one read in flight, so that one without a leader delays no
+     * other.
+     */
     private static final class Owner {
         final Set<ByteString> toLookUp = new LinkedHashSet<>();
 

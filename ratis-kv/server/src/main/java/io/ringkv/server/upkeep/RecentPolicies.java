@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The last versions of the access rules that this server has seen. The present rules alone do not show that a right was lost: an
- * administrator may attach any key to a user's lease, and this server may not have heard of a new right yet. Not thread-safe.
+ * The last versions of the access rules that this server has seen. The present rules alone do not show that a right was
+ * lost: an administrator may attach any key to a user's lease, and this server may not have heard of a new right yet.
+ * Not thread-safe.
  */
 final class RecentPolicies {
     private static final int VERSIONS_MAX = 32;

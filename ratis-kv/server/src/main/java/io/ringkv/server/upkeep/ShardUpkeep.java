@@ -32,7 +32,10 @@ import org.slf4j.LoggerFactory;
 
 /** Runs the tasks of all shards that this server leads, in one lane, which may wait for the disk. */
 public final class ShardUpkeep {
-    /** How often the tasks other than expiry run. Each tick also reads the shard clocks, which limit how far one reading advances them. */
+    /**
+     * How often the tasks other than expiry run. Each tick also reads the shard clocks, which limit how far one reading
+     * advances them.
+     */
     public static final int TICK_MILLIS = 250;
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardUpkeep.class);

@@ -1,10 +1,12 @@
 package io.ringkv.server.upkeep;
 
 /**
- * Decides whether a leader leaves trimming to the writes, each of which trims up to two changes. When a backup moves its pin, a minute of
- * changes is due at once, and back-to-back TRIMs would take most of the apply thread from the writes. Pure.
+ * Decides whether a leader leaves trimming to the writes, each of which trims up to two changes. When a backup moves
+ * its pin, a minute of changes is due at once, and back-to-back TRIMs would take most of the apply thread from the
+ * writes. Pure.
  *
- * <p>Invariant: TRIM waits only after a tick in which the history has shrunk, so the wait cannot let it grow without bound.
+ * <p>Invariant: TRIM waits only after a tick in which the history has shrunk, so the wait cannot let it grow without
+ * bound.
  */
 final class TrimPace {
     /** With fewer revisions in a tick, the writes would trim too slowly, and the shard has time for TRIM. */

@@ -262,7 +262,10 @@ final class BarrierMutants {
         });
     }
 
-    /** Two voters are overlooked. (One would do no harm: of four voters, two are enough to know that the others elected none.) */
+    /**
+     * Two voters are overlooked. (One would do no harm: of four voters, two are enough to know that the others elected
+     * none.)
+     */
     static BarrierMutant overlookTwoVoters() {
         return counting((voters, self) -> {
             Set<ServerId> counted = new TreeSet<>(voters);

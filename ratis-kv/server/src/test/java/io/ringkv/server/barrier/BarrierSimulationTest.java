@@ -8,8 +8,8 @@ import io.ringkv.server.barrier.ModelCluster.Result;
 import org.junit.jupiter.api.Test;
 
 /**
- * The argument of {@link TermBarrier}, tried on a model of Raft under faults: a served read sees all that was committed before
- * it arrived. That the model would show it if it did not is proven by {@link BarrierMutantsTest}.
+ * The argument of {@link TermBarrier}, tried on a model of Raft under faults: a served read sees all that was committed
+ * before it arrived. That the model would show it if it did not is proven by {@link BarrierMutantsTest}.
  */
 class BarrierSimulationTest {
     private static final int FIXED_SEEDS = 200;

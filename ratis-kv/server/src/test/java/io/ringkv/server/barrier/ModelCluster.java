@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard on a few servers, clients who write and read wherever they believe a leader, and faults; everything decided by a
- * seed. Checks each served read: it must see all that a leader knew to be committed when the read arrived.
+ * One shard on a few servers, clients who write and read wherever they believe a leader, and faults; everything decided
+ * by a seed. Checks each served read: it must see all that a leader knew to be committed when the read arrived.
  */
 final class ModelCluster {
     private static final long DURATION = 500 * ModelNetwork.MILLIS;

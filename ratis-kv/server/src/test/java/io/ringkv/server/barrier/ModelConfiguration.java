@@ -5,8 +5,8 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Voters of the model, as sets of bits: server n is bit n. Counts majorities in its own way, so that a mistake in {@link
- * VoterSets} is not made twice.
+ * Voters of the model, as sets of bits: server n is bit n. Counts majorities in its own way, so that a mistake in
+ * {@link VoterSets} is not made twice.
  *
  * @param current of the newest configuration
  * @param previous of the outgoing one, 0 when no change is under way

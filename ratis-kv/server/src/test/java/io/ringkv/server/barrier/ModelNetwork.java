@@ -7,8 +7,8 @@ import java.util.PriorityQueue;
 import java.util.Random;
 
 /**
- * Virtual time of the model, and its network: messages are delayed at random, so they overtake each other; some are lost,
- * some arrive twice; links can be cut, each direction and each kind of traffic for itself.
+ * Virtual time of the model, and its network: messages are delayed at random, so they overtake each other; some are
+ * lost, some arrive twice; links can be cut, each direction and each kind of traffic for itself.
  */
 final class ModelNetwork {
     static final long MICROS = 1_000;

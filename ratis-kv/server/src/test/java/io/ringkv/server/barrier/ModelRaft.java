@@ -10,13 +10,13 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raft as the barrier's argument needs it: terms and votes that survive restarts, elections, a log, commits, and changes of
- * voters by joint consensus. Ways in which it is rougher than the real one, so that more can go wrong: no pre-vote; a leader
- * never notices by itself that it lost its majority; followers do not protect a live leader.
+ * Raft as the barrier's argument needs it: terms and votes that survive restarts, elections, a log, commits, and
+ * changes of voters by joint consensus. Ways in which it is rougher than the real one, so that more can go wrong: no
+ * pre-vote; a leader never notices by itself that it lost its majority; followers do not protect a live leader.
  *
  * <p>Like Ratis, voters ignore candidates outside their configuration, and a new leader's first entry repeats its
- * configuration, in which a change under way ends at once if the changes are of one voter each (see {@link
- * ModelCluster.Changes}).
+ * configuration, in which a change under way ends at once if the changes are of one voter each (see
+ * {@link ModelCluster.Changes}).
  */
 final class ModelRaft {
     private static final long ELECTION_FROM = 15 * ModelNetwork.MILLIS;

@@ -17,9 +17,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server of the model: one replica, the real {@link TermBarrier} and the real {@link TermConfirmationService}. Its process
- * can stop and start again, or be paused: then nothing of it runs, and what arrives waits. Its event loop alone can be held
- * up while Raft goes on. Its replica can be closed and opened again within the process.
+ * A server of the model: one replica, the real {@link TermBarrier} and the real {@link TermConfirmationService}. Its
+ * process can stop and start again, or be paused: then nothing of it runs, and what arrives waits. Its event loop alone
+ * can be held up while Raft goes on. Its replica can be closed and opened again within the process.
  */
 final class ModelServer {
     private static final BarrierSettings SETTINGS = new BarrierSettings(8, 50, 100, 10_000, 0);

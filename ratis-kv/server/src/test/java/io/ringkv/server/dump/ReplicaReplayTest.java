@@ -31,7 +31,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files of a replica are of different moments. Each entry after the first puts a key, so a state has as many keys as its index says. */
+/**
+ * The files of a replica are of different moments. Each entry after the first puts a key, so a state has as many keys
+ * as its index says.
+ */
 class ReplicaReplayTest {
     private static final int LAST = 11;
     private static final int STORED = 8;

@@ -9,8 +9,8 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A call whose message has begun and does not go on: HTTP/2 by hand, because no client library sends half a message. Of what
- * the server says only the end of the call is understood.
+ * A call whose message has begun and does not go on: HTTP/2 by hand, because no client library sends half a message. Of
+ * what the server says only the end of the call is understood.
  */
 final class HalfCall implements AutoCloseable {
     private static final int WAIT_MILLIS = 20_000;

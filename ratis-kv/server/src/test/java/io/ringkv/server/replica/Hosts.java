@@ -215,8 +215,8 @@ public final class Hosts implements AutoCloseable {
     }
 
     /**
-     * Has a host read an instruction exactly once. Giving it once is not enough: the host drops it while it finishes the last one
-     * for that group, although reports may show that one as done already.
+     * Has a host read an instruction exactly once. Giving it once is not enough: the host drops it while it finishes
+     * the last one for that group, although reports may show that one as done already.
      */
     void tell(int number, long managerTerm, Instruction instruction) {
         await("host " + number + " to take an instruction", () -> host(number).offer(managerTerm, instruction));

@@ -70,8 +70,8 @@ class InterruptedChangesIT {
     }
 
     /**
-     * Gives one instruction per step, each about a shard of its own, numbered as the steps are, and lets the work on it end after
-     * the step. The server is killed when all have come that far.
+     * Gives one instruction per step, each about a shard of its own, numbered as the steps are, and lets the work on it
+     * end after the step. The server is killed when all have come that far.
      */
     private void interruptAfterEach(EnumSet<Step> steps, IntFunction<Instruction> instruction) {
         interruptAfterEach(steps, instruction, Hosts::group);

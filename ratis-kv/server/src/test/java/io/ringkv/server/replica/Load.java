@@ -4,8 +4,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts upwards in a shard for as long as it is open, one after the other, each try with the same bytes until it succeeds. In
- * the end the counter is what was acknowledged: no more, no less.
+ * Counts upwards in a shard for as long as it is open, one after the other, each try with the same bytes until it
+ * succeeds. In the end the counter is what was acknowledged: no more, no less.
  */
 final class Load implements AutoCloseable {
     static final String COUNTER = "counter";

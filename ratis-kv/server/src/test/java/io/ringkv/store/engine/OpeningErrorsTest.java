@@ -33,7 +33,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Invariant: whichever file operation fails while a replica is opened, repaired or closed, the next attempt finds all its records. */
+/**
+ * Invariant: whichever file operation fails while a replica is opened, repaired or closed, the next attempt finds all
+ * its records.
+ */
 class OpeningErrorsTest {
     private static final long SEED = Long.getLong("ringkv.seed", 1);
     private static final StoreProvider STORES = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));

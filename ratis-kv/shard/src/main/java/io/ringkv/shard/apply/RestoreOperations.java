@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies LOAD and END_RESTORE; see restore.proto.
  *
- * <p>Invariant: only LOAD changes the keys of a closed shard, and it changes none of an open one. A shard is closed only
- * from its creation until its first END_RESTORE, so a late copy of LOAD overwrites nothing that a user has written.
+ * <p>Invariant: only LOAD changes the keys of a closed shard, and it changes none of an open one. A shard is closed
+ * only from its creation until its first END_RESTORE, so a late copy of LOAD overwrites nothing that a user has
+ * written.
  */
 public final class RestoreOperations {
     private final EntryChanges changes;

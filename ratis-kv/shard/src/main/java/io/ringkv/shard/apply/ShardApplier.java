@@ -124,7 +124,8 @@ public final class ShardApplier {
      * @param outcomes one per operation
      * @param changes records to be stored
      * @param keyChanges those of users' keys, for the feed
-     * @param installed the staged records that the state now counts, and that the store must add; null for almost all entries
+     * @param installed the staged records that the state now counts, and that the store must add; null for almost all
+     *     entries
      */
     public record Applied(
             List<OperationOutcome> outcomes,

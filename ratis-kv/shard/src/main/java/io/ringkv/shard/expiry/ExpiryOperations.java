@@ -61,7 +61,9 @@ public final class ExpiryOperations {
         return InternalKey.of(InternalKey.LEASE, 0, lease.toByteArray());
     }
 
-    /** Whether a lease that still has its record was ended by a recovery with data loss, which may have lost its end. */
+    /**
+     * Whether a lease that still has its record was ended by a recovery with data loss, which may have lost its end.
+     */
     public static boolean isVoid(ByteString lease, ControlRecord control) {
         return TxnMessages.revisionOf(lease) <= control.getLeaseFloor();
     }

@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Reads change records in ascending order. A block of a table holds more than a hundred of them, and a lookup of each would read and
- * decompress it again. Not thread-safe.
+ * Reads change records in ascending order. A block of a table holds more than a hundred of them, and a lookup of each
+ * would read and decompress it again. Not thread-safe.
  *
  * <p>Invariant: it returns what a lookup would, provided that the caller changes only records that it has already read.
  */
@@ -27,7 +27,8 @@ final class ChangeReader {
     }
 
     /**
-     * The stored record of a revision, which must exist. The first call reads no other, because it often is the only one.
+     * The stored record of a revision, which must exist. The first call reads no other, because it often is the only
+     * one.
      *
      * @param wantedMax how many records the caller may still read
      */

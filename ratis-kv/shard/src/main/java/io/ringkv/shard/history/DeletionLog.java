@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores the steps of bulk deletions, and decides whether the deletion of a key may still be undone.
  *
- * <p>Invariants: a step stays at least as long as its change record, and after that until {@link HistoryLog#STEPS_KEPT} later ones exist, so an undo
- * can count the keys that the history has dropped. A deletion is undone only while it is the last thing that any request did to its key.
+ * <p>Invariants: a step stays at least as long as its change record, and after that until {@link HistoryLog#STEPS_KEPT}
+ * later ones exist, so an undo can count the keys that the history has dropped. A deletion is undone only while it is
+ * the last thing that any request did to its key.
  */
 public final class DeletionLog {
     private final RecordChanges changes;
@@ -79,8 +80,8 @@ public final class DeletionLog {
     }
 
     /**
-     * Notes that a request has tried to delete an absent key, such as a worker that has finished its job or the holder of a lock. An undo
-     * then leaves the key deleted.
+     * Notes that a request has tried to delete an absent key, such as a worker that has finished its job or the holder
+     * of a lock. An undo then leaves the key deleted.
      *
      * @param wouldDelete whether the request would have deleted this record
      */

@@ -12,11 +12,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The pins of a continuous backup. They ask each replica to keep the changes of native keys in its feed, and turn on no history. They hold
- * back the history of keyspaces as the pins of other cuts do, and no longer than those.
+ * The pins of a continuous backup. They ask each replica to keep the changes of native keys in its feed, and turn on no
+ * history. They hold back the history of keyspaces as the pins of other cuts do, and no longer than those.
  */
 public final class FeedPins {
-    /** So that a backup which runs every hour continues. It decides the result of a log, so a change needs a new feature level. */
+    /**
+     * So that a backup which runs every hour continues. It decides the result of a log, so a change needs a new feature
+     * level.
+     */
     private static final long PIN_MILLIS = 75 * 60_000;
 
     private final RecordChanges changes;

@@ -30,14 +30,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: while history is on, every revision above the floor has a change record, and every record that such a
  * revision replaced is kept as an old version. The floor rises in the same entry that deletes them.
  *
- * <p>If only a bulk deletion asks for history, the shard records no puts, so that they cost nothing. The invariant then holds for deletions
- * and expiries. One empty change record spans each gap, and all other readers see a floor above the last put that is missing.
+ * <p>If only a bulk deletion asks for history, the shard records no puts, so that they cost nothing. The invariant then
+ * holds for deletions and expiries. One empty change record spans each gap, and all other readers see a floor above the
+ * last put that is missing.
  *
- * <p>From feature level 6, the leader logs how much history its disk has room for. Only the values of a bulk deletion may use all of
- * that room. Pins may use at most {@link #PINNED_BYTES_MAX} of it, and other history at most {@link #BYTES_MAX}. From
- * feature level 7, what a running undo has pinned may use twice as much.
+ * <p>From feature level 6, the leader logs how much history its disk has room for. Only the values of a bulk deletion
+ * may use all of that room. Pins may use at most {@link #PINNED_BYTES_MAX} of it, and other history at most
+ * {@link #BYTES_MAX}. From feature level 7, what a running undo has pinned may use twice as much.
  *
- * <p>Each entry trims up to twice as many changes as it adds, so writes cannot outrun trimming. An idle shard needs TRIM.
+ * <p>Each entry trims up to twice as many changes as it adds, so writes cannot outrun trimming. An idle shard needs
+ * TRIM.
  */
 public final class HistoryLog {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
@@ -48,7 +50,9 @@ public final class HistoryLog {
     static final long BYTES_MAX = Limits.MAX_HISTORY_BYTES;
     static final long PINNED_BYTES_MAX = 1L << 30;
 
-    /** An entry's changes are all on the heap, so it takes no further writes once it has moved this much into history. */
+    /**
+     * An entry's changes are all on the heap, so it takes no further writes once it has moved this much into history.
+     */
     static final long ENTRY_BYTES_MAX = 16L << 20;
 
     static final int PINS_MAX = 64;
@@ -95,7 +99,10 @@ public final class HistoryLog {
         }
     }
 
-    /** Call it before a write that deletes a range. The shard then keeps all deletions for as long as it keeps any change. */
+    /**
+     * Call it before a write that deletes a range. The shard then keeps all deletions for as long as it keeps any
+     * change.
+     */
     public void keepDeletions() {
         flush();
         ControlRecord.Builder control =
@@ -115,7 +122,10 @@ public final class HistoryLog {
         return control.getHistoryOn() || control.getFeedPinsCount() > 0;
     }
 
-    /** The most history that pins may hold back, and the size of a feed. A bulk deletion may use {@link ControlRecord#getRoomBytes}. */
+    /**
+     * The most history that pins may hold back, and the size of a feed. A bulk deletion may use
+     * {@link ControlRecord#getRoomBytes}.
+     */
     public static long roomBytes(ControlRecord control) {
         return control.getRoomBytes() == 0 ? PINNED_BYTES_MAX : Math.min(control.getRoomBytes(), PINNED_BYTES_MAX);
     }
@@ -163,7 +173,9 @@ public final class HistoryLog {
         }
     }
 
-    /** Records that the last change belongs to this range of a bulk deletion, unless the history has just been dropped. */
+    /**
+     * Records that the last change belongs to this range of a bulk deletion, unless the history has just been dropped.
+     */
     public void markLastChange(long deletion, int range) {
         if (control().getHistoryFloor() < changes.revision()) {
             pending.setDeletion(deletion)
@@ -172,7 +184,9 @@ public final class HistoryLog {
         }
     }
 
-    /** Writes the change record of the current revision. In a complete history it does so even if no key has changed. */
+    /**
+     * Writes the change record of the current revision. In a complete history it does so even if no key has changed.
+     */
     public void flush() {
         long revision = changes.revision();
         if (revision > logged && (isComplete(control()) || pending.getItemsCount() > 0)) {
@@ -285,7 +299,10 @@ public final class HistoryLog {
         }
     }
 
-    /** Refuses a new pin once its user holds three times as many as are free, so that no user takes all. The low half of the id is the user's tag. */
+    /**
+     * Refuses a new pin once its user holds three times as many as are free, so that no user takes all. The low half of
+     * the id is the user's tag.
+     */
     private OperationOutcome pinForReader(RetainOp operation) {
         long reader = operation.getReader();
         long revision = operation.getReaderRevision();
@@ -515,7 +532,10 @@ public final class HistoryLog {
                 && now >= control.getHistoryUntilMillis();
     }
 
-    /** Removes up to this many of the oldest steps of bulk deletions, if they are surplus and their history has been trimmed through this revision. */
+    /**
+     * Removes up to this many of the oldest steps of bulk deletions, if they are surplus and their history has been
+     * trimmed through this revision.
+     */
     void forgetSteps(int stepsMax, long trimmed) {
         long surplus = Math.min(stepsMax, control().getDeletionSteps() - STEPS_KEPT);
         if (surplus <= 0 || changes.isHandingOver()) {

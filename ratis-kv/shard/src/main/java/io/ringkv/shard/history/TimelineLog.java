@@ -19,10 +19,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records under which leader a shard consumed which revisions, from its first CUT on, and the newest point of an archive.
+ * Records under which leader a shard consumed which revisions, from its first CUT on, and the newest point of an
+ * archive.
  *
- * <p>Invariant: two states with the same timeline at a revision have the same history up to it. A cluster that returns to a cold copy repeats terms
- * and revisions, but it elects leaders first, and a timeline's id covers the clocks of its first entry.
+ * <p>Invariant: two states with the same timeline at a revision have the same history up to it. A cluster that returns
+ * to a cold copy repeats terms and revisions, but it elects leaders first, and a timeline's id covers the clocks of its
+ * first entry.
  */
 public final class TimelineLog {
     /** A backup that has missed more elections has no proof, and copies the keys again. */

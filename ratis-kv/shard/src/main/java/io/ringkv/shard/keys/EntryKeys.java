@@ -13,7 +13,10 @@ import io.ringkv.shardlog.OperationCursor;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Lists the internal keys that applying an entry will probably read. It only guides prefetching, so it may miss some. Pure. */
+/**
+ * Lists the internal keys that applying an entry will probably read. It only guides prefetching, so it may miss some.
+ * Pure.
+ */
 public final class EntryKeys {
     private final List<byte[]> keys = new ArrayList<>();
     private final KeyCommand command = new KeyCommand();

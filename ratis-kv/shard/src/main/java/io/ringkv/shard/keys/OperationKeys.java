@@ -56,11 +56,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys, ranges and leases that an operation uses, whatever the shard's state is. Routing, rights, locks, prefetching
- * and the report of lost keys all derive from this list, so that none of them can overlook an operation. Pure.
+ * The keys, ranges and leases that an operation uses, whatever the shard's state is. Routing, rights, locks,
+ * prefetching and the report of lost keys all derive from this list, so that none of them can overlook an operation.
+ * Pure.
  *
- * <p>For speed, the frontend finds the keys of plain reads and writes in the frame instead. {@code OperationBodyTest} checks
- * that both ways agree. Callers must not change the returned lists.
+ * <p>For speed, the frontend finds the keys of plain reads and writes in the frame instead. {@code OperationBodyTest}
+ * checks that both ways agree. Callers must not change the returned lists.
  */
 public final class OperationKeys {
 
@@ -79,14 +80,17 @@ public final class OperationKeys {
     /**
      * A range of users' keys.
      *
-     * @param written a key in the range that the sender intends to write, which makes a claim exclusive; otherwise empty
+     * @param written a key in the range that the sender intends to write, which makes a claim exclusive; otherwise
+     *     empty
      */
     public record Range(Span span, KeyAccess access, ByteString written) {}
 
     /** A lease of this shard. */
     public record Lease(ByteString id, KeyAccess access) {}
 
-    /** An operation of keyspace.proto. Its keys belong to the keyspace, so the shard's rights and locks do not apply. */
+    /**
+     * An operation of keyspace.proto. Its keys belong to the keyspace, so the shard's rights and locks do not apply.
+     */
     public record InKeyspace(String name, Message operation) {}
 
     /** An operation's body, parsed or not. */

@@ -12,8 +12,8 @@ import java.util.List;
 /**
  * Raises, seals and lifts the fences of a keyspace.
  *
- * <p>Invariant: a keyspace confirms no renewal while its successor may be open, because the lease could end there. A promotion seals
- * its fence before it opens the mirror, and a fence that was raised in any other way counts as sealed.
+ * <p>Invariant: a keyspace confirms no renewal while its successor may be open, because the lease could end there. A
+ * promotion seals its fence before it opens the mirror, and a fence that was raised in any other way counts as sealed.
  */
 final class Fences {
     private final Keyspace keyspace;

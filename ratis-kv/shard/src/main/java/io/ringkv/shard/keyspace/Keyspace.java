@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * One keyspace while an operation is applied to it. All methods take inner keys; see {@link KeyspaceKeys}.
  *
- * <p>Invariant: the counts and sizes in the description are those of the stored records, because only {@link #change} stores any.
+ * <p>Invariant: the counts and sizes in the description are those of the stored records, because only {@link #change}
+ * stores any.
  */
 final class Keyspace implements TxnPlan.State {
     private static final byte[] PRESENT = {1};
@@ -33,7 +34,10 @@ final class Keyspace implements TxnPlan.State {
     /** What one log entry may sweep or skip. It decides the result of a log, so a change needs a new feature level. */
     static final long SWEEP_STEP_BYTES = 8 << 20;
 
-    /** Every write stores them. A mirror that has missed more elections must rely on the keys. It decides the result of a log. */
+    /**
+     * Every write stores them. A mirror that has missed more elections must rely on the keys. It decides the result of
+     * a log.
+     */
     private static final int TIMELINES_MAX = 4;
 
     final EntryChanges changes;

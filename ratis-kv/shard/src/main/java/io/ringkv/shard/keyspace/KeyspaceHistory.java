@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes the revisions of a keyspace, and trims them.
  *
- * <p>Invariant: every change above the floor has its change record, and the record that it replaced is kept as an old version.
- * The floor stays below the compacted revision, so a watch from there gets that revision's changes.
+ * <p>Invariant: every change above the floor has its change record, and the record that it replaced is kept as an old
+ * version. The floor stays below the compacted revision, so a watch from there gets that revision's changes.
  */
 final class KeyspaceHistory {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
@@ -64,8 +64,8 @@ final class KeyspaceHistory {
     record Write(byte[] key, byte @Nullable [] before, byte @Nullable [] after) {}
 
     /**
-     * Stores the writes under the next revision, in their order, and empties the collection. Starts the sweeps of that revision.
-     * Without either it takes no revision.
+     * Stores the writes under the next revision, in their order, and empties the collection. Starts the sweeps of that
+     * revision. Without either it takes no revision.
      */
     void commit(Collection<Write> writes, List<KeyspaceRecord.Sweep> sweeps) {
         if (writes.isEmpty() && sweeps.isEmpty()) {
@@ -160,7 +160,10 @@ final class KeyspaceHistory {
                         .setRevision(keyspace.description.getRevision()));
     }
 
-    /** Keeps a revision readable for {@link #GRACE_MILLIS}, for a reader that repeats this until it has finished, or for as long as an undo says. */
+    /**
+     * Keeps a revision readable for {@link #GRACE_MILLIS}, for a reader that repeats this until it has finished, or for
+     * as long as an undo says.
+     */
     void pinForReader(KeyspaceAdminOp operation) {
         long revision = operation.getPin();
         KeyspaceRecord.Builder description = keyspace.description;
@@ -219,7 +222,10 @@ final class KeyspaceHistory {
                 - keyspace.description.getLimits().getHistoryBytes();
     }
 
-    /** Deletes this many changes that are due, and more until the history has this size. Returns whether more may be due. */
+    /**
+     * Deletes this many changes that are due, and more until the history has this size. Returns whether more may be
+     * due.
+     */
     private boolean trim(int changesMax, long bytesMax) {
         KeyspaceRecord.Builder description = keyspace.description;
         int left = changesMax;

@@ -16,8 +16,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The internal keys of one keyspace, and what its stored records mean. Inside, a keyspace uses the same keys as a shard for its data, history and leases. The
- * store has each of these inner keys behind a prefix with the token, which no native request can name.
+ * The internal keys of one keyspace, and what its stored records mean. Inside, a keyspace uses the same keys as a shard
+ * for its data, history and leases. The store has each of these inner keys behind a prefix with the token, which no
+ * native request can name.
  */
 public final class KeyspaceKeys {
     private static final int PREFIX_BYTES = InternalKey.DATA_PREFIX_BYTES + Long.BYTES;
@@ -46,7 +47,10 @@ public final class KeyspaceKeys {
         return Arrays.copyOfRange(outer, PREFIX_BYTES, outer.length);
     }
 
-    /** The key that follows the lease in an inner entry of the index by lease, or the revision in a result of {@link #swept}. */
+    /**
+     * The key that follows the lease in an inner entry of the index by lease, or the revision in a result of
+     * {@link #swept}.
+     */
     public static byte[] keyIn(byte[] entry) {
         return Arrays.copyOfRange(entry, InternalKey.DATA_PREFIX_BYTES + Long.BYTES, entry.length);
     }
@@ -65,7 +69,10 @@ public final class KeyspaceKeys {
         };
     }
 
-    /** The inner key that says that a sweep has deleted this key at this revision. Its record is the key's last mod revision. */
+    /**
+     * The inner key that says that a sweep has deleted this key at this revision. Its record is the key's last mod
+     * revision.
+     */
     public static byte[] swept(long revision, byte[] key) {
         return InternalKey.of(InternalKey.HISTORY, 0, InternalKey.number(revision), key);
     }

@@ -25,16 +25,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * Grants, renews and ends the leases of a keyspace.
  *
- * <p>Invariant: a lease keeps its record, and so its id, while a key is attached to it. Its keys go at one revision, unless they
- * exceed the {@link TxnBudget} and no {@linkplain Sweeps sweep} can start; the lease is then ended, and stays due until they are gone.
+ * <p>Invariant: a lease keeps its record, and so its id, while a key is attached to it. Its keys go at one revision,
+ * unless they exceed the {@link TxnBudget} and no {@linkplain Sweeps sweep} can start; the lease is then ended, and
+ * stays due until they are gone.
  */
 public final class KeyspaceLeases {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
 
-    /** After an import or restore, the holder of a lease has this long to renew it, or its whole TTL if that is shorter. */
+    /**
+     * After an import or restore, the holder of a lease has this long to renew it, or its whole TTL if that is shorter.
+     */
     private static final long RECONNECT_MILLIS = 60_000;
 
-    /** From feature level 6, a keyspace may have a lease for so many bytes of its quota, if that allows more than a shard has. */
+    /**
+     * From feature level 6, a keyspace may have a lease for so many bytes of its quota, if that allows more than a
+     * shard has.
+     */
     private static final long QUOTA_BYTES_PER_LEASE = 256;
 
     /** So many leases start in one step, if a keyspace was loaded with more than one log entry can start. */
@@ -66,7 +72,9 @@ public final class KeyspaceLeases {
                 .toByteArray();
     }
 
-    /** The time that a lease had left at its source. While a keyspace is loading, {@code deadline_millis} holds that. */
+    /**
+     * The time that a lease had left at its source. While a keyspace is loading, {@code deadline_millis} holds that.
+     */
     private static long remainingMillisWhileLoading(LeaseRecord lease) {
         return lease.getDeadlineMillis();
     }
@@ -141,7 +149,10 @@ public final class KeyspaceLeases {
         loaded.forEach((id, lease) -> start(id, lease, remainingMillisWhileLoading(lease), millis));
     }
 
-    /** Continues {@link #startAll} in place of a cleanup. A lease that was granted or renewed meanwhile gets its whole TTL again. */
+    /**
+     * Continues {@link #startAll} in place of a cleanup. A lease that was granted or renewed meanwhile gets its whole
+     * TTL again.
+     */
     void startMore(long millis) {
         KeyspaceRecord.Builder description = keyspace.description;
         var found = keyspace.first(

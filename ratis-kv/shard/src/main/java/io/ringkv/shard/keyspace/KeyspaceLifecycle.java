@@ -25,8 +25,8 @@ import java.util.Set;
 /**
  * Creates, loads, opens and deletes a keyspace.
  *
- * <p>Invariants: a name is created again only when all its records are gone, and then above all its earlier revisions. A load
- * changes only a keyspace that has never been open under its id.
+ * <p>Invariants: a name is created again only when all its records are gone, and then above all its earlier revisions.
+ * A load changes only a keyspace that has never been open under its id.
  */
 final class KeyspaceLifecycle {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
@@ -156,7 +156,10 @@ final class KeyspaceLifecycle {
                 .getEntriesList();
     }
 
-    /** They begin the change record of the first revision, so a repeated operation finds that record and changes nothing. */
+    /**
+     * They begin the change record of the first revision, so a repeated operation finds that record and changes
+     * nothing.
+     */
     private void loadDeletions(List<ByteString> keys) {
         long revision = keyspace.description.getRevision();
         if (keyspace.record(HistoryKeys.change(revision)) == null) {

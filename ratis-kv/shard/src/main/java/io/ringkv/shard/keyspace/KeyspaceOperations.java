@@ -24,8 +24,8 @@ import java.util.function.Predicate;
 /**
  * The entry point for all that changes a keyspace.
  *
- * <p>Invariants: a shard changes only the keyspaces in its range, so a split hands them over unchanged. No key changes while a
- * CUT has paused the shard.
+ * <p>Invariants: a shard changes only the keyspaces in its range, so a split hands them over unchanged. No key changes
+ * while a CUT has paused the shard.
  */
 public final class KeyspaceOperations {
     private final EntryChanges changes;
@@ -136,7 +136,9 @@ public final class KeyspaceOperations {
         return !isUrgent && changes.history().isEntryFull() ? ErrorCode.OVERLOADED : ErrorCode.OK;
     }
 
-    /** Ends the lease or upload that EXPIRE_KEYS names, or sweeps or cleans up its keyspace. Returns whether it was due. */
+    /**
+     * Ends the lease or upload that EXPIRE_KEYS names, or sweeps or cleans up its keyspace. Returns whether it was due.
+     */
     public boolean expire(byte[] key) {
         Token token = InternalKey.keyspaceTokenOf(key);
         if (obstacle(token, false) != ErrorCode.OK) {
@@ -197,7 +199,10 @@ public final class KeyspaceOperations {
         });
     }
 
-    /** Lost writes may have used any later revision and ended any lease. So all watchers must list again, and all leases end. */
+    /**
+     * Lost writes may have used any later revision and ended any lease. So all watchers must list again, and all leases
+     * end.
+     */
     public static KeyspaceRecord recovered(KeyspaceRecord before, long skipped) {
         long revision = before.getRevision() + skipped;
         return before.toBuilder()

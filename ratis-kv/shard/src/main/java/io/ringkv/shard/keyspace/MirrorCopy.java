@@ -16,11 +16,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Stores a new copy of a mirror's source beside the mirror's records, and then puts it in their place. A part is stored like that of an
- * {@linkplain Uploads upload}, but without a deadline.
+ * Stores a new copy of a mirror's source beside the mirror's records, and then puts it in their place. A part is stored
+ * like that of an {@linkplain Uploads upload}, but without a deadline.
  *
- * <p>Invariant: readers and a forced promotion find either the whole former state or the whole copy. Once the copy is complete, the
- * shard installs it without any client, and the keyspace is closed until then.
+ * <p>Invariant: readers and a forced promotion find either the whole former state or the whole copy. Once the copy is
+ * complete, the shard installs it without any client, and the keyspace is closed until then.
  */
 final class MirrorCopy {
     // The limits here decide the result of a log, so a change needs a new feature level.
@@ -51,7 +51,10 @@ final class MirrorCopy {
         }
     }
 
-    /** A process of release 0.6 sends no limits, and copies any source. It may only bring a later state of the same keyspace. */
+    /**
+     * A process of release 0.6 sends no limits, and copies any source. It may only bring a later state of the same
+     * keyspace.
+     */
     private boolean mayWipe(KeyspaceMirror.Copy copy) {
         long history = mirror().getSource().getHistory();
         return Feature.LINEAGES.isActive(keyspace.changes.meta().level())
@@ -61,7 +64,9 @@ final class MirrorCopy {
                         || copy.getRevision() < keyspace.description.getRevision());
     }
 
-    /** Until the copy is completed or discarded, no client can meet the keys of one state with the users of the other. */
+    /**
+     * Until the copy is completed or discarded, no client can meet the keys of one state with the users of the other.
+     */
     void close(KeyspaceMirror.Copy copy) {
         KeyspaceRefusedException.unless(
                 mirror().hasCopy() && mirror().getCopy().getId() == copy.getId() && copy.getFormerUsers() != 0,

@@ -15,8 +15,8 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
  * Makes a keyspace a mirror, applies the steps of its follower, and promotes it. Other administration passes through to
  * {@link KeyspaceLifecycle}.
  *
- * <p>Invariant: a planned promotion opens the keyspace only with the mirror's present attempt, and attempts only rise. So once the next one
- * has begun, an attempt's fence can be lifted from the source, however late its promotion arrives.
+ * <p>Invariant: a planned promotion opens the keyspace only with the mirror's present attempt, and attempts only rise.
+ * So once the next one has begun, an attempt's fence can be lifted from the source, however late its promotion arrives.
  */
 final class MirrorRole {
     /** More revisions than a lost source can have made unseen. It decides the result of a log. */
@@ -236,8 +236,8 @@ final class MirrorRole {
     }
 
     /**
-     * Keeps a lease that is due from expiring if the keyspace is a mirror or fenced, and returns whether it is. A mirror's lease thereby
-     * leaves the index by deadline.
+     * Keeps a lease that is due from expiring if the keyspace is a mirror or fenced, and returns whether it is. A
+     * mirror's lease thereby leaves the index by deadline.
      */
     boolean holds(byte[] leaseKey) {
         if (!keyspace.description.hasMirror()

@@ -16,11 +16,11 @@ import java.util.Objects;
 import java.util.function.BiPredicate;
 
 /**
- * Deletes more keys than one log entry may touch. The deletion only notes its span or lease, which hides their records from its
- * revision on. Later entries move them into the history, a few at a time.
+ * Deletes more keys than one log entry may touch. The deletion only notes its span or lease, which hides their records
+ * from its revision on. Later entries move them into the history, a few at a time.
  *
- * <p>Invariant: no read and no write can tell how far a sweep has come. A hidden record stands for the old version that it will
- * become, and whatever would change it moves it first.
+ * <p>Invariant: no read and no write can tell how far a sweep has come. A hidden record stands for the old version that
+ * it will become, and whatever would change it moves it first.
  */
 public final class Sweeps {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
@@ -33,7 +33,9 @@ public final class Sweeps {
 
     private static final long SMALL_BYTES = 64 << 10;
 
-    /** Every read passes over the sweeps. A transaction of the default size can start one for each of its operations. */
+    /**
+     * Every read passes over the sweeps. A transaction of the default size can start one for each of its operations.
+     */
     private static final int SWEEPS_MAX = 256;
 
     private final Keyspace keyspace;

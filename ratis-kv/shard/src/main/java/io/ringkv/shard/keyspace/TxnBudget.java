@@ -6,8 +6,8 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeySpan;
 
 /**
- * Bounds the records that one transaction compares, replaces and deletes, because they are all on the heap at once. It counts
- * only live records, so all replicas agree.
+ * Bounds the records that one transaction compares, replaces and deletes, because they are all on the heap at once. It
+ * counts only live records, so all replicas agree.
  */
 public final class TxnBudget {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.

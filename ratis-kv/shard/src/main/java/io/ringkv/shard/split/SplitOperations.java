@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies SPLIT_BEGIN, SPLIT_END and PURGE; see shardlog.proto.
  *
- * <p>Invariant: from SPLIT_BEGIN until SPLIT_END, nothing that the child inherits changes in the parent. So every replica of
- * the parent makes the same child, whenever it does so and however it got its state. Applying creates no group.
+ * <p>Invariant: from SPLIT_BEGIN until SPLIT_END, nothing that the child inherits changes in the parent. So every
+ * replica of the parent makes the same child, whenever it does so and however it got its state. Applying creates no
+ * group.
  */
 public final class SplitOperations {
     private final EntryChanges changes;

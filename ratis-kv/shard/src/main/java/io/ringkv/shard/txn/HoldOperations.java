@@ -10,8 +10,8 @@ import io.ringkv.shardlog.proto.ControlRecord;
 /**
  * Applies HOLD, CUT and RELEASE; see history.proto.
  *
- * <p>Invariant: from a CUT until the end of its hold, the shard has no prepared part and no key changes. A hold is named by
- * the revision that it consumed, so a late copy of HOLD cannot revive one that has ended.
+ * <p>Invariant: from a CUT until the end of its hold, the shard has no prepared part and no key changes. A hold is
+ * named by the revision that it consumed, so a late copy of HOLD cannot revive one that has ended.
  */
 public final class HoldOperations {
     private final EntryChanges changes;

@@ -22,10 +22,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies one DELETE_RANGE; see range.proto. Each key is deleted as DELETE would, so watches, snapshots and expiry need no rule for it.
+ * Applies one DELETE_RANGE; see range.proto. Each key is deleted as DELETE would, so watches, snapshots and expiry need
+ * no rule for it.
  *
- * <p>Invariant: it runs only while no transaction has a lock in its span. So it misses no key of an acknowledged commit, and changes
- * nothing that a prepared one has read.
+ * <p>Invariant: it runs only while no transaction has a lock in its span. So it misses no key of an acknowledged
+ * commit, and changes nothing that a prepared one has read.
  */
 public final class RangeDeletion {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
@@ -65,8 +66,8 @@ public final class RangeDeletion {
     }
 
     /**
-     * Keeps the deleted values if a transaction empties a scanned range. Clients of release 0.5 do not say whether a transaction is a bulk
-     * deletion, and neither do logs below feature level 6. Call it before the writes.
+     * Keeps the deleted values if a transaction empties a scanned range. Clients of release 0.5 do not say whether a
+     * transaction is a bulk deletion, and neither do logs below feature level 6. Call it before the writes.
      */
     static void keepIfLegacyDeletion(EntryChanges changes, List<SpanCheck> scans, List<TxnWrite> writes) {
         if (scans.stream().anyMatch(scan -> deletedKeys(scan, writes) > 0)) {
@@ -74,7 +75,10 @@ public final class RangeDeletion {
         }
     }
 
-    /** How many keys such a transaction deletes in a scanned range. It is 0 unless it writes all of them, and for the only key of a limited scan. */
+    /**
+     * How many keys such a transaction deletes in a scanned range. It is 0 unless it writes all of them, and for the
+     * only key of a limited scan.
+     */
     public static int deletedKeys(SpanCheck scan, List<TxnWrite> writes) {
         Span span = Span.of(scan.getSpan());
         List<BatchItem> inside = writes.stream()

@@ -36,9 +36,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies the operations of two-phase commit; see transaction.proto.
  *
- * <p>Invariant: every part ends as the log of its home decided, once. The home either applies the TXN and keeps a commit
- * record until all listed parts are committed, or stores another result under the transaction's sequence number. While a
- * part exists, its keys do not change, so its writes still apply at COMMIT.
+ * <p>Invariant: every part ends as the log of its home decided, once. The home either applies the TXN and keeps a
+ * commit record until all listed parts are committed, or stores another result under the transaction's sequence number.
+ * While a part exists, its keys do not change, so its writes still apply at COMMIT.
  */
 public final class TransactionOperations {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.
@@ -223,7 +223,9 @@ public final class TransactionOperations {
         };
     }
 
-    /** Commits or aborts parts. A late copy of PREPARE makes a part with another prepare id, which is never committed. */
+    /**
+     * Commits or aborts parts. A late copy of PREPARE makes a part with another prepare id, which is never committed.
+     */
     public OperationOutcome finish(FinishOp operation, boolean commit) {
         long finished = 0;
         for (FinishOp.Part named : operation.getPartsList()) {

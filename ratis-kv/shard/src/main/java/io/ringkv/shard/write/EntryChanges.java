@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What the operations of an entry change. Every change of a user's key also updates the expiry indexes and the history. Not thread-safe. */
+/**
+ * What the operations of an entry change. Every change of a user's key also updates the expiry indexes and the history.
+ * Not thread-safe.
+ */
 public final class EntryChanges extends RecordChanges {
     private final HistoryLog history = new HistoryLog(this);
     private final DeletionLog deletions = new DeletionLog(this, history);

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * operation, and is refused otherwise.
  *
  * <p>The results are records of the store, so they take no heap, and snapshots and digests cover them. They form a hash
- * table with a fixed number of buckets. A write drops the expired results of its bucket, so expiry needs no log entries.
- * A full bucket refuses the write, because dropping a result early could apply a write twice.
+ * table with a fixed number of buckets. A write drops the expired results of its bucket, so expiry needs no log
+ * entries. A full bucket refuses the write, because dropping a result early could apply a write twice.
  */
 public final class IdempotencyRecords {
     // The limits here decide the result of a log, so a change needs a new feature level. ApplyLimitsTest pins them.

@@ -134,8 +134,8 @@ final class KeyEvaluator {
     }
 
     /**
-     * After a refused condition the encoded {@code Entry} of the record as it was; null when there was none, or it is too
-     * large.
+     * After a refused condition the encoded {@code Entry} of the record as it was; null when there was none, or it is
+     * too large.
      */
     byte @Nullable [] current(KeyCommand command, long bytesMax) {
         DataRecord old = present;

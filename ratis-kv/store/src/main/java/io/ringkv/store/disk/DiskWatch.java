@@ -22,7 +22,9 @@ public final class DiskWatch implements DiskSpace {
 
     private static final long KEPT_BYTES_MAX = 2L << 30;
 
-    /** The manager needs about this many samples, one a second, to learn of a full disk and to move the leaders away. */
+    /**
+     * The manager needs about this many samples, one a second, to learn of a full disk and to move the leaders away.
+     */
     private static final int HAND_OVER_SAMPLES = 3;
 
     private final DiskSpace space;
@@ -44,7 +46,8 @@ public final class DiskWatch implements DiskSpace {
     /**
      * Creates a watch and takes the first sample.
      *
-     * @param unflushedBytes the size of the write buffers. It counts as used, so that flushes leave the reserve to the log and the merges
+     * @param unflushedBytes the size of the write buffers. It counts as used, so that flushes leave the reserve to the
+     *     log and the merges
      */
     public static DiskWatch start(DiskSpace space, DiskWatermarks marks, LongSupplier unflushedBytes) {
         DiskWatch watch = new DiskWatch(space, marks, unflushedBytes);
@@ -87,8 +90,8 @@ public final class DiskWatch implements DiskSpace {
     }
 
     /**
-     * Whether a temporary file may take this much more. It must leave space for the logs, and must not make a writable server
-     * read-only. It asks the disk.
+     * Whether a temporary file may take this much more. It must leave space for the logs, and must not make a writable
+     * server read-only. It asks the disk.
      */
     public boolean hasRoomFor(long bytes) {
         long total = space.totalBytes();

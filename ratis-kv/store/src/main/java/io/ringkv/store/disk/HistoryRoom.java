@@ -8,14 +8,21 @@ import java.util.List;
 /**
  * Divides a server's disk among the histories of its replicas. Pure.
  *
- * <p>Invariant: all histories together fill about a quarter of the space that writes may still use at most, so an undo or a pin never makes the disk
- * read-only by itself. Each replica gets the same share, so a disk that fills up shrinks the largest history first, and leaves small ones.
+ * <p>Invariant: all histories together fill about a quarter of the space that writes may still use at most, so an undo
+ * or a pin never makes the disk read-only by itself. Each replica gets the same share, so a disk that fills up shrinks
+ * the largest history first, and leaves small ones.
  */
 public final class HistoryRoom {
-    /** An undo needs room for the deleted values three more times: in the log, as data, and as the old data that no merge has removed yet. */
+    /**
+     * An undo needs room for the deleted values three more times: in the log, as data, and as the old data that no
+     * merge has removed yet.
+     */
     private static final int WRITABLE_DIVISOR = 4;
 
-    /** The part of the free space that history keeps on a full disk, so that backups and the undo of small deletions still work there. */
+    /**
+     * The part of the free space that history keeps on a full disk, so that backups and the undo of small deletions
+     * still work there.
+     */
     private static final int FULL_DISK_DIVISOR = 16;
 
     /** Enough for the changes between two reads of a backup, however many replicas share a full disk. */
@@ -39,7 +46,10 @@ public final class HistoryRoom {
         return Math.max(BYTES_MIN, all / Math.max(1, replicas));
     }
 
-    /** Whether the logged room should be replaced. Small changes are not worth a log entry, and would break the promise of an undo. */
+    /**
+     * Whether the logged room should be replaced. Small changes are not worth a log entry, and would break the promise
+     * of an undo.
+     */
     public static boolean isOutdated(long loggedBytes, long bytes) {
         return bytes < loggedBytes - loggedBytes / 4 || bytes > loggedBytes + loggedBytes / 2;
     }

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the flushes, merges and snapshots of one store. Thread-safe. A flush takes this object's lock, and then briefly that of the engine, so
- * only {@link #plan} may be called under the engine's lock.
+ * Runs the flushes, merges and snapshots of one store. Thread-safe. A flush takes this object's lock, and then briefly
+ * that of the engine, so only {@link #plan} may be called under the engine's lock.
  */
 final class FlushAndMergeScheduler implements WriteBufferBudget.User {
     private static final Logger LOG = LoggerFactory.getLogger(FlushAndMergeScheduler.class);
@@ -47,7 +47,10 @@ final class FlushAndMergeScheduler implements WriteBufferBudget.User {
 
     /** The engine that writes to the store. */
     interface Owner {
-        /** Freezes the store between two entries, and returns the state; null if the engine has stopped using this store for good. */
+        /**
+         * Freezes the store between two entries, and returns the state; null if the engine has stopped using this store
+         * for good.
+         */
         @Nullable
         Frozen freeze(LayeredStore store);
 
@@ -78,10 +81,15 @@ final class FlushAndMergeScheduler implements WriteBufferBudget.User {
     /** Held while a snapshot or a compaction runs, so that closing can wait for it. */
     private final ReentrantLock snapshotting = new ReentrantLock();
 
-    /** Ticks until a merge is tried that no flush has started; 0 if none is owed. A restart may have interrupted one. */
+    /**
+     * Ticks until a merge is tried that no flush has started; 0 if none is owed. A restart may have interrupted one.
+     */
     private final AtomicInteger ticksUntilMerge = new AtomicInteger(1);
 
-    /** How long the last step of a merge took, with the wait for its turn, if the merges are behind and go on; otherwise 0. */
+    /**
+     * How long the last step of a merge took, with the wait for its turn, if the merges are behind and go on; otherwise
+     * 0.
+     */
     private volatile long overdueStepNanos;
 
     /** Ticks until a scrub goes on with the table below {@link #scrubbedTable}; 0 if none is waiting. */
@@ -152,7 +160,10 @@ final class FlushAndMergeScheduler implements WriteBufferBudget.User {
         queueMerge();
     }
 
-    /** Keeps flushes from passing the state of a snapshot. The caller must have frozen it, and still hold the engine's lock. */
+    /**
+     * Keeps flushes from passing the state of a snapshot. The caller must have frozen it, and still hold the engine's
+     * lock.
+     */
     void plan(SnapshotTask task) {
         planned.add(task);
         var unused = task.result.whenComplete((file, failure) -> planned.remove(task));
@@ -218,7 +229,9 @@ final class FlushAndMergeScheduler implements WriteBufferBudget.User {
         unfinished.forEach(result -> result.cancel(false));
     }
 
-    /** Waits a limited time until a cancelled snapshot has removed its files, and reported any damage that it has found. */
+    /**
+     * Waits a limited time until a cancelled snapshot has removed its files, and reported any damage that it has found.
+     */
     void awaitSnapshots() {
         if (Uninterruptibles.tryLockUninterruptibly(
                 snapshotting, services.settings().closeTimeoutMillis(), TimeUnit.MILLISECONDS)) {
@@ -226,7 +239,10 @@ final class FlushAndMergeScheduler implements WriteBufferBudget.User {
         }
     }
 
-    /** Flushes the states of the planned snapshots up to a log index, one after the other. A failure goes to the snapshot that it concerns. */
+    /**
+     * Flushes the states of the planned snapshots up to a log index, one after the other. A failure goes to the
+     * snapshot that it concerns.
+     */
     private void capturePlanned(long index) {
         flushing.lock();
         try (Uninterrupted unused = new Uninterrupted()) {
@@ -277,7 +293,10 @@ final class FlushAndMergeScheduler implements WriteBufferBudget.User {
         return store.writeDelayNanos(entryBytes, stepNanos);
     }
 
-    /** Whether the next entry must wait for {@link #mergeBeforeEntry}. Waiting does not help while the disk refuses merges. */
+    /**
+     * Whether the next entry must wait for {@link #mergeBeforeEntry}. Waiting does not help while the disk refuses
+     * merges.
+     */
     boolean isStalled() {
         return store.isStalled() && !isPostponed;
     }
@@ -378,7 +397,10 @@ final class FlushAndMergeScheduler implements WriteBufferBudget.User {
         }
     }
 
-    /** Flushes, and frees all space that is worth a merge, on this thread. Writes add garbage meanwhile, so the number of steps is bounded. */
+    /**
+     * Flushes, and frees all space that is worth a merge, on this thread. Writes add garbage meanwhile, so the number
+     * of steps is bounded.
+     */
     private void shrink(BooleanSupplier isCancelled) throws IOException {
         flush(true);
         long steps = 2L * store.tableCount();
@@ -396,7 +418,10 @@ final class FlushAndMergeScheduler implements WriteBufferBudget.User {
         }
     }
 
-    /** Returns the result of the work, or false if it failed. Only a new file that cannot be written leaves the store usable. */
+    /**
+     * Returns the result of the work, or false if it failed. Only a new file that cannot be written leaves the store
+     * usable.
+     */
     private boolean attempt(String step, boolean isUrgent, Callable<Boolean> work) {
         try {
             return work.call();

@@ -16,9 +16,10 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the apply thread its records. When one of them has to come from the disk, other threads read the rest of the entry's records in
- * parallel, so that the apply thread finds them in the page cache. Their results are dropped, so they cannot change what is applied. An
- * entry whose records are in memory pays only for reading the clock. Used by the apply thread.
+ * Gives the apply thread its records. When one of them has to come from the disk, other threads read the rest of the
+ * entry's records in parallel, so that the apply thread finds them in the page cache. Their results are dropped, so
+ * they cannot change what is applied. An entry whose records are in memory pays only for reading the clock. Used by the
+ * apply thread.
  */
 public final class PrefetchingSource implements RecordSource {
     /** How many reads an entry keeps in flight. A server needs no more prefetch threads to keep its disk busy. */

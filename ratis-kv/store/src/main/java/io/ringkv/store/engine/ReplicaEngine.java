@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The engine of one replica: runs the pure state machine over a {@link LayeredStore}.
  *
- * <p>One lock serializes applying, pausing, and freezing the store for a flush. Readers never take it, and only a restore writes to the
- * disk under it. The monitor serializes loading and closing.
+ * <p>One lock serializes applying, pausing, and freezing the store for a flush. Readers never take it, and only a
+ * restore writes to the disk under it. The monitor serializes loading and closing.
  */
 final class ReplicaEngine implements ShardEngine, FlushAndMergeScheduler.Owner {
 

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Same entries, same state, byte for byte, on every replica: no clock, no randomness, no hash order.
  *   <li>A failed condition is a normal outcome. Anything unexpected is {@link EngineFailedException}; from then on
  *       every call reports that failure.
- *   <li>{@link #apply}, {@link #advance}, {@link #snapshot}, {@link #pause}, {@link #load} are called by one thread
- *       at a time (Ratis' state machine updater); {@link #reader()} by any.
+ *   <li>{@link #apply}, {@link #advance}, {@link #snapshot}, {@link #pause}, {@link #load} are called by one thread at
+ *       a time (Ratis' state machine updater); {@link #reader()} by any.
  * </ul>
  */
 public interface ShardEngine extends AutoCloseable {
@@ -47,22 +47,22 @@ public interface ShardEngine extends AutoCloseable {
     void advance(Position position) throws EngineFailedException;
 
     /**
-     * Starts a snapshot of the applied state, whatever is applied and flushed until it is written. Does not wait for the disk. The snapshots of
-     * a server are written one at a time, in order.
+     * Starts a snapshot of the applied state, whatever is applied and flushed until it is written. Does not wait for
+     * the disk. The snapshots of a server are written one at a time, in order.
      *
-     * @param directory where the files appear; the caller moves them, or {@linkplain SnapshotFile#discard discards} the result
+     * @param directory where the files appear; the caller moves them, or {@linkplain SnapshotFile#discard discards} the
+     *     result
      * @param isSpare whether it gets tables of its own, instead of links to the store's
-     * @return completes when the snapshot is durable, or with the {@link IOException} that prevented it. It is cancelled if the engine is empty,
-     *     stops or fails first
+     * @return completes when the snapshot is durable, or with the {@link IOException} that prevented it. It is
+     *     cancelled if the engine is empty, stops or fails first
      */
     CompletableFuture<SnapshotFile> snapshot(Path directory, boolean isSpare) throws EngineFailedException;
 
     /**
-     * Has the store's tables merged in the background, if that would make it smaller. May be called from any
-     * thread.
+     * Has the store's tables merged in the background, if that would make it smaller. May be called from any thread.
      *
-     * @return completes when the old tables are deleted or are small enough, or with the {@link IOException} that says why
-     *     they stay. It is cancelled like a {@link #snapshot}
+     * @return completes when the old tables are deleted or are small enough, or with the {@link IOException} that says
+     *     why they stay. It is cancelled like a {@link #snapshot}
      */
     default CompletableFuture<Void> shrinkStore() {
         return CompletableFuture.completedFuture(null);
@@ -73,7 +73,10 @@ public interface ShardEngine extends AutoCloseable {
         return new StoreStatus(FeatureLevel.LOWEST, stats().dataBytes(), false, 0, Long.MAX_VALUE, false);
     }
 
-    /** Starts background work that no write will start, such as a merge that has failed. Call it a few times a second, from one thread. */
+    /**
+     * Starts background work that no write will start, such as a merge that has failed. Call it a few times a second,
+     * from one thread.
+     */
     default void tick() {}
 
     /** Has all tables verified in the background. The engine fails if one is damaged. May be called from any thread. */
@@ -85,15 +88,15 @@ public interface ShardEngine extends AutoCloseable {
     /** Cancels the unfinished snapshots, leaving no file. Never blocks; may be called from any thread. */
     default void giveUpSnapshot() {}
 
-    /**
-     * Whether applying has been waiting for a flush for several seconds.
-     * May be called from any thread.
-     */
+    /** Whether applying has been waiting for a flush for several seconds. May be called from any thread. */
     default boolean isHeldUp() {
         return false;
     }
 
-    /** How long a leader should wait before it applies an entry of this size, so that its writers do not outrun the merges. */
+    /**
+     * How long a leader should wait before it applies an entry of this size, so that its writers do not outrun the
+     * merges.
+     */
     default long writeDelayNanos(int entryBytes) {
         return 0;
     }
@@ -105,12 +108,15 @@ public interface ShardEngine extends AutoCloseable {
     void pause();
 
     /**
-     * Replaces the whole state by a snapshot, which is checked completely while it is read. After an exception the engine is
-     * empty and serves nothing, and another snapshot may be loaded.
+     * Replaces the whole state by a snapshot, which is checked completely while it is read. After an exception the
+     * engine is empty and serves nothing, and another snapshot may be loaded.
      */
     void load(SnapshotFile snapshot) throws IOException, EngineFailedException;
 
-    /** Like {@link #load}, for a snapshot that has just passed {@link ShardEngines#verify}. Its tables are not read again. */
+    /**
+     * Like {@link #load}, for a snapshot that has just passed {@link ShardEngines#verify}. Its tables are not read
+     * again.
+     */
     default void loadVerified(SnapshotFile snapshot) throws IOException, EngineFailedException {
         load(snapshot);
     }
@@ -152,7 +158,8 @@ public interface ShardEngine extends AutoCloseable {
     String failure();
 
     /**
-     * Whether the engine failed because of its store or its disk, so that rebuilding it from snapshot and log would help.
+     * Whether the engine failed because of its store or its disk, so that rebuilding it from snapshot and log would
+     * help.
      */
     default boolean isDamaged() {
         return false;
@@ -163,10 +170,7 @@ public interface ShardEngine extends AutoCloseable {
         return isDamaged() ? DiskError.CORRUPT : null;
     }
 
-    /**
-     * Flushes and closes, so that the next open has nothing to replay. Never throws; failures are
-     * logged.
-     */
+    /** Flushes and closes, so that the next open has nothing to replay. Never throws; failures are logged. */
     @Override
     void close();
 }

@@ -16,9 +16,9 @@ public interface ShardEngines {
      * Opens the state of one replica.
      *
      * <p>If the directory has an intact manifest of this shard and incarnation, and {@code known} says that log or
-     * snapshot hold exactly its position, the engine is at that position. In all other cases its contents are
-     * moved to a directory beside it, which the caller deletes when it has a replacement,
-     * and the engine is empty, at {@link Position#NONE}: {@link ShardEngine#load} and the log restore the state.
+     * snapshot hold exactly its position, the engine is at that position. In all other cases its contents are moved to
+     * a directory beside it, which the caller deletes when it has a replacement, and the engine is empty, at
+     * {@link Position#NONE}: {@link ShardEngine#load} and the log restore the state.
      *
      * @param directory where the replica keeps its store; created if missing; no other engine uses it
      * @param known whether the log, or a snapshot, holds exactly this position

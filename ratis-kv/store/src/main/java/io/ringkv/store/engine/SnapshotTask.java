@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of a frozen state. It has two steps: {@link #capture} while the tables hold exactly that state, and then {@link #finish}, which
- * may take long and holds up no flush. Thread-safe.
+ * A snapshot of a frozen state. It has two steps: {@link #capture} while the tables hold exactly that state, and then
+ * {@link #finish}, which may take long and holds up no flush. Thread-safe.
  *
  * <p>Invariant: unless {@link #result} has the snapshot, no file of it is left and no table is held.
  */

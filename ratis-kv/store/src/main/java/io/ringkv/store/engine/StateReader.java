@@ -44,9 +44,7 @@ final class StateReader implements ShardReader {
     private final Consumer<Throwable> onDamage;
     private final boolean seesLocks;
 
-    /**
-     * @param onDamage notified of store errors; called outside of all locks
-     */
+    /** @param onDamage notified of store errors; called outside of all locks */
     StateReader(VisibleState visible, ReplicaFeed feed, Consumer<Throwable> onDamage) {
         this(visible, feed, onDamage, true);
     }

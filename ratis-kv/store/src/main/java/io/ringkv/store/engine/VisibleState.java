@@ -51,8 +51,8 @@ final class VisibleState {
     }
 
     /**
-     * Keeps a digest at the last multiple of {@link ReplicaDigests#MARK_EVERY} before the next entry. No entry between the two views
-     * has changed the state, so the digest of the former view is the one.
+     * Keeps a digest at the last multiple of {@link ReplicaDigests#MARK_EVERY} before the next entry. No entry between
+     * the two views has changed the state, so the digest of the former view is the one.
      */
     private void notePassed(StateView before, long nextIndex) {
         long passed = (nextIndex - 1) / ReplicaDigests.MARK_EVERY * ReplicaDigests.MARK_EVERY;

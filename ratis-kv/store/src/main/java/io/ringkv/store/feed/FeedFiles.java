@@ -17,8 +17,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * The written frames of a feed, without a gap between them. No file is kept open or fsynced. A file is deleted as a whole, and gets
- * no more frames after a restart, so another replica may have a link to it. Not thread-safe.
+ * The written frames of a feed, without a gap between them. No file is kept open or fsynced. A file is deleted as a
+ * whole, and gets no more frames after a restart, so another replica may have a link to it. Not thread-safe.
  */
 final class FeedFiles {
     /** Where a frame is. */
@@ -92,7 +92,10 @@ final class FeedFiles {
         }
     }
 
-    /** The first frames of a file, up to a revision or to what a crash has left of one. Their checksums are verified when they are read. */
+    /**
+     * The first frames of a file, up to a revision or to what a crash has left of one. Their checksums are verified
+     * when they are read.
+     */
     private static List<Place> framesOf(Path file, long revision) throws IOException {
         List<Place> found = new ArrayList<>();
         try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
@@ -137,7 +140,10 @@ final class FeedFiles {
         return lastFrames.get(lastFrames.size() - 1);
     }
 
-    /** The frames from the one that has the revision after this, until they reach a size. Empty if no frame has that revision. */
+    /**
+     * The frames from the one that has the revision after this, until they reach a size. Empty if no frame has that
+     * revision.
+     */
     List<Place> after(long revision, int bytesMin) {
         Map.Entry<Long, Place> first = frames.floorEntry(revision);
         List<Place> found = new ArrayList<>();

@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.zip.CRC32C;
 
-/** Collects the changes of consecutive revisions in their stored form; see docs/internals/formats.md. Not thread-safe. */
+/**
+ * Collects the changes of consecutive revisions in their stored form; see docs/internals/formats.md. Not thread-safe.
+ */
 final class FeedFrame {
     /** A checksum of the rest, the length of the whole frame, and the revisions before and after its changes. */
     static final int HEADER_BYTES = 2 * Integer.BYTES + 2 * Long.BYTES;

@@ -15,11 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The latest changes of a replica's native keys, in sequential files beside its store, for as long as a {@linkplain FeedPins pin} asks for
- * them. It is in no digest and no snapshot.
+ * The latest changes of a replica's native keys, in sequential files beside its store, for as long as a
+ * {@linkplain FeedPins pin} asks for them. It is in no digest and no snapshot.
  *
- * <p>Invariant: a read gives exactly the changes that the replica's log has made in its revisions, or nothing. So the feed may drop any of
- * its changes, and never fails an entry. It keeps none that is later than the state which its engine has opened or loaded.
+ * <p>Invariant: a read gives exactly the changes that the replica's log has made in its revisions, or nothing. So the
+ * feed may drop any of its changes, and never fails an entry. It keeps none that is later than the state which its
+ * engine has opened or loaded.
  *
  * <p>Thread-safe. A read holds the monitor only to find its frames.
  */
@@ -33,7 +34,10 @@ public final class ReplicaFeed {
 
     private static final int PAGE_BYTES = 512 << 10;
 
-    /** After a failed write, so many entries are left out, so that a full disk does not cost each a system call and a line in the log. */
+    /**
+     * After a failed write, so many entries are left out, so that a full disk does not cost each a system call and a
+     * line in the log.
+     */
     private static final int ENTRIES_AFTER_FAILURE = 1_000;
 
     /** All changes in {@code (after, through]} for the {@code after} of the read, in order. */
@@ -65,8 +69,8 @@ public final class ReplicaFeed {
     }
 
     /**
-     * Gives the child of a split the changes from before it. The split has ended a file, so the two share only files that no longer change.
-     * Without hard links, the child begins with an empty feed.
+     * Gives the child of a split the changes from before it. The split has ended a file, so the two share only files
+     * that no longer change. Without hard links, the child begins with an empty feed.
      */
     public static void inherit(Path parent, long splitRevision, Path child) {
         try {
@@ -102,7 +106,10 @@ public final class ReplicaFeed {
         isOpen = false;
     }
 
-    /** Continues at the revision of the state that was opened or loaded. Applying the log then writes the later changes again. */
+    /**
+     * Continues at the revision of the state that was opened or loaded. Applying the log then writes the later changes
+     * again.
+     */
     private void openAt(long revision) {
         if (isOpen) {
             return;
@@ -118,7 +125,10 @@ public final class ReplicaFeed {
         }
     }
 
-    /** Takes the changes of each entry, before they become visible. The entry has raised the revision from {@code after} to {@code through}. */
+    /**
+     * Takes the changes of each entry, before they become visible. The entry has raised the revision from {@code after}
+     * to {@code through}.
+     */
     public synchronized void add(long after, long through, List<KeyChange> changes, ControlRecord control) {
         openAt(after);
         long formerFloor = floor;
@@ -175,7 +185,10 @@ public final class ReplicaFeed {
         }
     }
 
-    /** Call it whenever the state is about to be stored, so that the files reach each revision at which a process may start. */
+    /**
+     * Call it whenever the state is about to be stored, so that the files reach each revision at which a process may
+     * start.
+     */
     public synchronized void writeAll() {
         try {
             writePending();
@@ -214,7 +227,10 @@ public final class ReplicaFeed {
         LOG.warn("event=feed-dropped directory={} cause=\"{}\"", directory, cause.toString());
     }
 
-    /** The next changes after a revision, up to the one that the replica has just had at most. Null if the feed lacks the first of them. It may wait for the disk. */
+    /**
+     * The next changes after a revision, up to the one that the replica has just had at most. Null if the feed lacks
+     * the first of them. It may wait for the disk.
+     */
     public @Nullable Page read(long after, long throughMax) {
         List<FeedFiles.Place> places;
         byte[] unwritten;

@@ -17,7 +17,10 @@ import io.ringkv.store.read.ShardView;
 import io.ringkv.store.storage.KeyCounts;
 import org.jspecify.annotations.Nullable;
 
-/** Counts keys for COUNT and for keyspaces. A count at an earlier revision is the present one, corrected by the changes since. */
+/**
+ * Counts keys for COUNT and for keyspaces. A count at an earlier revision is the present one, corrected by the changes
+ * since.
+ */
 public final class CountQueries {
     /** Correcting a count by this many revisions costs no more than reading a few keys. */
     private static final int FEW_REVISIONS = 16;

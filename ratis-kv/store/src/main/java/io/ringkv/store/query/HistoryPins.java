@@ -19,7 +19,10 @@ public final class HistoryPins {
 
     private HistoryPins() {}
 
-    /** The pins at this shard time, and the room that the leader has logged. The room for an undo is 0 if it has logged none. */
+    /**
+     * The pins at this shard time, and the room that the leader has logged. The room for an undo is 0 if it has logged
+     * none.
+     */
     public static ShardHistory.Builder report(ControlRecord control, int level, long now) {
         List<ShardHistory.Pin> pins = new ArrayList<>();
         control.getPinsList().forEach(pin -> pins.add(report(Kind.BACKUP, pin, now)));
@@ -51,7 +54,9 @@ public final class HistoryPins {
         return (pin.getSinceMillis() == 0 ? report : report.setAgeMillis(now - pin.getSinceMillis())).build();
     }
 
-    /** A leader logs the room only while its shard has history. Until then, its report has the room that it would log. */
+    /**
+     * A leader logs the room only while its shard has history. Until then, its report has the room that it would log.
+     */
     public static ReplicaReport withRoom(ReplicaReport report, long diskRoomBytes) {
         ShardHistory history = report.getHistory();
         return history.getRoomBytes() == 0 || history.getUndoRoomBytes() != 0

@@ -144,7 +144,8 @@ public final class HistoryQueries {
     }
 
     /**
-     * Like {@link #changes} for all keys of a range, from the replica's feed. Null if that lacks the next change. Applying does not wait for it.
+     * Like {@link #changes} for all keys of a range, from the replica's feed. Null if that lacks the next change.
+     * Applying does not wait for it.
      *
      * @param meta of a state that the reader has had
      */

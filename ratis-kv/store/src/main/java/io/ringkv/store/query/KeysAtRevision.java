@@ -9,7 +9,10 @@ import io.ringkv.store.storage.ShardStore.StoreCursor;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Iterates over the keys that have a current record or an old version, and finds the record that each had at a revision. */
+/**
+ * Iterates over the keys that have a current record or an old version, and finds the record that each had at a
+ * revision.
+ */
 final class KeysAtRevision {
     /** Beyond this many versions of one key, a new cursor is cheaper than stepping. */
     private static final int STEPS_BEFORE_SEEK = 4;

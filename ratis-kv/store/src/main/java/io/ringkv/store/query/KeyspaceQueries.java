@@ -54,7 +54,9 @@ public final class KeyspaceQueries {
     /** With one more change, which may have two values of the default size, a page still fits into a frame. */
     private static final int PAGE_BYTES = Limits.MAX_PAGE_BYTES / 2;
 
-    /** Bounds the conditions of a transaction at an old revision, which also pass the keys and versions of other times. */
+    /**
+     * Bounds the conditions of a transaction at an old revision, which also pass the keys and versions of other times.
+     */
     private static final int DECIDE_PAGES = 64;
 
     private final ShardView view;

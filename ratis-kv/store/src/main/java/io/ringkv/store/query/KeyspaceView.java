@@ -9,7 +9,9 @@ import io.ringkv.store.storage.KeyCounts;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import org.jspecify.annotations.Nullable;
 
-/** Shows one keyspace as if it were a shard of its own, so that the queries of history work on it and cannot leave it. */
+/**
+ * Shows one keyspace as if it were a shard of its own, so that the queries of history work on it and cannot leave it.
+ */
 record KeyspaceView(ShardView shard, KeyspaceKeys keys) implements ShardView {
     @Override
     public ShardMeta meta() {

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Threading: any number of threads, at the same time as apply. Invariant: a read sees every entry as a whole or not
  * at all, and two reads, one after the other, never go back in time. One call (a page, a multi-get) is one state.
  *
- * <p>A read of several keys or of a range throws {@link KeyLockedException} if a transaction has locked one of them in the
- * state that it sees; a scan without a hash tag ends its page before such a key if it can. A read of one key does not look at locks.
+ * <p>A read of several keys or of a range throws {@link KeyLockedException} if a transaction has locked one of them in
+ * the state that it sees; a scan without a hash tag ends its page before such a key if it can. A read of one key does
+ * not look at locks.
  *
  * <p>All methods throw {@code EngineClosedException} when the replica has been closed or has failed.
  */
@@ -35,8 +36,8 @@ public interface ShardReader {
     List<@Nullable StoredRecord> multiGet(List<byte[]> keys, long byteLimit);
 
     /**
-     * Like {@link #multiGet}, but reads only what is on the heap or was just seen in the page cache, so an event loop may call it. The other
-     * methods that read records may wait for the disk.
+     * Like {@link #multiGet}, but reads only what is on the heap or was just seen in the page cache, so an event loop
+     * may call it. The other methods that read records may wait for the disk.
      *
      * @return null if memory alone cannot answer, or if the records exceed the limit
      */
@@ -63,12 +64,17 @@ public interface ShardReader {
     /** Runs a bounded query on one state of a shard that has been created. */
     <T> T query(Function<ShardView, T> query);
 
-    /** Like {@link #query}, but never waits, and reads no table because a query may need many records; null if it would have to. */
+    /**
+     * Like {@link #query}, but never waits, and reads no table because a query may need many records; null if it would
+     * have to.
+     */
     default <T> @Nullable T queryHeap(Function<ShardView, T> query) {
         return null;
     }
 
-    /** Like {@link #query}, but applying never waits for it. Records that change meanwhile may be seen in either state. */
+    /**
+     * Like {@link #query}, but applying never waits for it. Records that change meanwhile may be seen in either state.
+     */
     default <T> T queryUnchanging(Function<ShardView, T> query) {
         return query(query);
     }

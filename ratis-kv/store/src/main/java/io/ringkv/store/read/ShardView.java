@@ -7,8 +7,8 @@ import io.ringkv.store.storage.ShardStore.StoreCursor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One state of a shard, with all its records. A query may find records missing or too new if an entry is applied meanwhile.
- * It must not throw then; its result is dropped and it runs again.
+ * One state of a shard, with all its records. A query may find records missing or too new if an entry is applied
+ * meanwhile. It must not throw then; its result is dropped and it runs again.
  */
 public interface ShardView {
     ShardMeta meta();
@@ -18,7 +18,10 @@ public interface ShardView {
     /** The record of an internal key, or null. */
     byte @Nullable [] record(byte[] key);
 
-    /** A cursor over the internal keys from one up to, and without, another. A near end saves skipping the deleted keys after it. */
+    /**
+     * A cursor over the internal keys from one up to, and without, another. A near end saves skipping the deleted keys
+     * after it.
+     */
     StoreCursor cursor(byte[] from, byte @Nullable [] end);
 
     /** A cursor from an internal key to the end of its kind. */

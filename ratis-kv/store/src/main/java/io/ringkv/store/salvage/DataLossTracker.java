@@ -24,15 +24,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows a loss through the log that is replayed after a {@link StoreSalvage}. An operation that reads a lost record may end differently than it
- * did for its client, so all that it may write counts as lost too. It may also take a revision more or less, so from then on the same holds
- * for an operation that names a later revision. Pure, and not thread-safe.
+ * Follows a loss through the log that is replayed after a {@link StoreSalvage}. An operation that reads a lost record
+ * may end differently than it did for its client, so all that it may write counts as lost too. It may also take a
+ * revision more or less, so from then on the same holds for an operation that names a later revision. Pure, and not
+ * thread-safe.
  *
- * <p>Invariant: a user's key outside of the {@linkplain #report reported} ranges has the value that it would have without the loss, unless it
- * is attached to a lease, all of which a recovery ends.
+ * <p>Invariant: a user's key outside of the {@linkplain #report reported} ranges has the value that it would have
+ * without the loss, unless it is attached to a lease, all of which a recovery ends.
  */
 public final class DataLossTracker {
-    /** The refusals that can follow from other revisions alone, because the ids of sessions and of prepared parts derive from them. */
+    /**
+     * The refusals that can follow from other revisions alone, because the ids of sessions and of prepared parts derive
+     * from them.
+     */
     private static final List<ErrorCode> DOUBTFUL_REFUSALS =
             List.of(ErrorCode.SESSION_EXPIRED, ErrorCode.LOCKED, ErrorCode.OVERLOADED);
 

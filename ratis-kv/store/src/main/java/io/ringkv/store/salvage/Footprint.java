@@ -19,7 +19,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The records that the result of a logged operation depends on, and those that it may change: its {@link OperationKeys} as ranges of the store. Pure. */
+/**
+ * The records that the result of a logged operation depends on, and those that it may change: its {@link OperationKeys}
+ * as ranges of the store. Pure.
+ */
 final class Footprint {
     final List<KeyRange> reads = new ArrayList<>();
     final List<KeyRange> writes = new ArrayList<>();
@@ -30,7 +33,10 @@ final class Footprint {
 
     String keyspaceName = "";
 
-    /** The highest revision of its shard or keyspace that it compares with; the largest value if it depends on the present one. */
+    /**
+     * The highest revision of its shard or keyspace that it compares with; the largest value if it depends on the
+     * present one.
+     */
     long revision;
 
     /** Whether it decides a transaction that has parts on other shards. */

@@ -16,9 +16,15 @@ import java.io.IOException;
 import java.util.HashSet;
 import java.util.Set;
 
-/** The part of a {@link StoreSalvage} for one keyspace that has lost records: it drops the history, and rebuilds the index and the counts. */
+/**
+ * The part of a {@link StoreSalvage} for one keyspace that has lost records: it drops the history, and rebuilds the
+ * index and the counts.
+ */
 final class KeyspaceSalvage {
-    /** Twice the log that a recovery usually replays. Nearer to its quota, a keyspace may have refused a write for which the loss makes room. */
+    /**
+     * Twice the log that a recovery usually replays. Nearer to its quota, a keyspace may have refused a write for which
+     * the loss makes room.
+     */
     private static final long QUOTA_MARGIN_BYTES = 128L << 20;
 
     private final StoreBuilder store;
@@ -75,7 +81,10 @@ final class KeyspaceSalvage {
         }
     }
 
-    /** Without {@link io.ringkv.store.storage.snapshot.VitalRecords}, the description is an older one or none. A token does not tell its name. */
+    /**
+     * Without {@link io.ringkv.store.storage.snapshot.VitalRecords}, the description is an older one or none. A token
+     * does not tell its name.
+     */
     private void recreateDescription() {
         if (description.getName().isEmpty()
                 && ranges.token().equals(KeyspaceMessages.tokenOf(KeyspaceMessages.DEFAULT_NAME))) {

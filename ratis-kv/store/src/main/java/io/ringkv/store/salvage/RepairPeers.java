@@ -33,7 +33,10 @@ public interface RepairPeers {
         return CompletableFuture.completedFuture(false);
     }
 
-    /** Whether all peers have a snapshot at a log index, so that none needs an earlier one. False if one does not answer. Does not block. */
+    /**
+     * Whether all peers have a snapshot at a log index, so that none needs an earlier one. False if one does not
+     * answer. Does not block.
+     */
     default CompletableFuture<Boolean> haveSnapshot(long index) {
         return CompletableFuture.completedFuture(true);
     }

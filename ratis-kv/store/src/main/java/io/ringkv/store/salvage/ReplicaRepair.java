@@ -34,16 +34,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives a closed replica whose store was found damaged an intact one. Unless an intact spare and the log suffice, it runs one loop: for each
- * <em>base</em> (a snapshot, or the damaged store) and each position (the base's own, then the peers'), it fills the unreadable key ranges
- * from the peers and compares the digest. An instance serves one attempt.
+ * Gives a closed replica whose store was found damaged an intact one. Unless an intact spare and the log suffice, it
+ * runs one loop: for each <em>base</em> (a snapshot, or the damaged store) and each position (the base's own, then the
+ * peers'), it fills the unreadable key ranges from the peers and compares the digest. An instance serves one attempt.
  *
  * <p>Invariants:
  *
  * <ul>
- *   <li>The bases are only read. A result replaces a snapshot only after all its records had the digest of its position's manifest.
- *   <li>The replica is given up only while another one leads the shard. Otherwise it keeps all its files, because it may be the last one
- *       that has some records, and the repair is tried again later.
+ *   <li>The bases are only read. A result replaces a snapshot only after all its records had the digest of its
+ *       position's manifest.
+ *   <li>The replica is given up only while another one leads the shard. Otherwise it keeps all its files, because it
+ *       may be the last one that has some records, and the repair is tried again later.
  * </ul>
  */
 public final class ReplicaRepair {
@@ -55,7 +56,8 @@ public final class ReplicaRepair {
      *
      * @param store the empty directory for the new store, beside the {@linkplain TableFiles#damagedOf damaged one}
      * @param outbox a directory for temporary files
-     * @param lossMarker a file that is created before records are given up, so that the replica does not go on with such a store
+     * @param lossMarker a file that is created before records are given up, so that the replica does not go on with
+     *     such a store
      */
     public record Target(ShardId shard, int incarnation, Path store, Path outbox, Path lossMarker) {}
 
@@ -83,7 +85,9 @@ public final class ReplicaRepair {
         this.loss = loss;
     }
 
-    /** Writes a store into the target, or leaves it empty, so that opening loads a snapshot or finds the replica lost. */
+    /**
+     * Writes a store into the target, or leaves it empty, so that opening loads a snapshot or finds the replica lost.
+     */
     public void run() throws IOException {
         try {
             RepairKind kind = repair(log.snapshots());
@@ -140,7 +144,10 @@ public final class ReplicaRepair {
         return bases;
     }
 
-    /** The older spare, and the snapshots without a readable manifest, each with the manifest that a peer has at its position. */
+    /**
+     * The older spare, and the snapshots without a readable manifest, each with the manifest that a peer has at its
+     * position.
+     */
     private List<StoredTables> otherBases(List<SnapshotFile> snapshots) throws IOException {
         List<StoredTables> bases = new ArrayList<>();
         for (SnapshotFile snapshot : snapshots) {
@@ -219,8 +226,9 @@ public final class ReplicaRepair {
     }
 
     /**
-     * Tries the positions of the peers' copies, from the newest. They hold only committed entries, so this is like receiving a snapshot. The log
-     * must have the position or end before it. The voters must be the same, because Raft would miss a change in the entries that are skipped.
+     * Tries the positions of the peers' copies, from the newest. They hold only committed entries, so this is like
+     * receiving a snapshot. The log must have the position or end before it. The voters must be the same, because Raft
+     * would miss a change in the entries that are skipped.
      */
     private boolean movesToAPeer(StoreRepair repair, StoredState own) throws IOException {
         NavigableMap<Long, List<RepairSource>> byIndex =

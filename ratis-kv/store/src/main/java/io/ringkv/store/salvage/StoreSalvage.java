@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Gives up the unreadable records of a store, and rebuilds or drops every record that refers to one of them.
  *
- * <p>Invariant: the result satisfies all that applying a log relies on. The history is complete above its floor, the indexes have exactly the
- * entries of the records, and every prepared part can be committed. A user's key changes only if the {@link DataLossTracker} names it.
+ * <p>Invariant: the result satisfies all that applying a log relies on. The history is complete above its floor, the
+ * indexes have exactly the entries of the records, and every prepared part can be committed. A user's key changes only
+ * if the {@link DataLossTracker} names it.
  */
 public final class StoreSalvage {
     private static final byte[] CONTROL = InternalKey.of(InternalKey.META, 0);
@@ -43,7 +44,10 @@ public final class StoreSalvage {
         this.loss = loss;
     }
 
-    /** Writes a store at the log position of the damaged one into the target. The tracker must then follow every entry that is applied to it. */
+    /**
+     * Writes a store at the log position of the damaged one into the target. The tracker must then follow every entry
+     * that is applied to it.
+     */
     public static void run(StoredTables damaged, List<RepairSource> copies, TableFiles target, DataLossTracker loss)
             throws IOException {
         long internalRecords = damaged.stored().state().internalCounts().records();

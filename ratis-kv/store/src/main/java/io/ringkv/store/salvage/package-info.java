@@ -1,4 +1,7 @@
-/** Repairs a damaged store. If records are lost for good, it makes a working shard of the rest, and names the keys that may be affected. */
+/**
+ * Repairs a damaged store. If records are lost for good, it makes a working shard of the rest, and names the keys that
+ * may be affected.
+ */
 @NullMarked
 package io.ringkv.store.salvage;
 

@@ -35,12 +35,12 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of the half of a shard that a split gives to the child. It is normally made before the split, while clients still write
- * to that half. After each table it applies their changes to the keys that it has, so its memory does not grow with the size of the
- * half, and only the last changes are left to copy while the half is unavailable.
+ * A copy of the half of a shard that a split gives to the child. It is normally made before the split, while clients
+ * still write to that half. After each table it applies their changes to the keys that it has, so its memory does not
+ * grow with the size of the half, and only the last changes are left to copy while the half is unavailable.
  *
- * <p>Invariant: however and whenever it was made, a finished copy has exactly the state that {@link ChildState} derives from
- * the parent. A copy that cannot guarantee this says so, and the caller makes another one. Not thread-safe.
+ * <p>Invariant: however and whenever it was made, a finished copy has exactly the state that {@link ChildState} derives
+ * from the parent. A copy that cannot guarantee this says so, and the caller makes another one. Not thread-safe.
  */
 public final class ChildCopy {
     /** The position of the first snapshot in the child's log. */
@@ -51,7 +51,9 @@ public final class ChildCopy {
 
     private static final int PREFETCHED_KEYS = 256;
 
-    /** Enough for merges to keep up with the flushes, and few enough that the copy soon returns to the parent's changes. */
+    /**
+     * Enough for merges to keep up with the flushes, and few enough that the copy soon returns to the parent's changes.
+     */
     private static final int MERGE_STEPS_PER_FLUSH = 4;
 
     /**
@@ -132,7 +134,9 @@ public final class ChildCopy {
         return split.getRequest().getChildShard() == child.value() && !split.getPurging() ? split : null;
     }
 
-    /** Copies a half that is still being written to. Stops early if it changes faster than {@link #catchUp} can follow. */
+    /**
+     * Copies a half that is still being written to. Stops early if it changes faster than {@link #catchUp} can follow.
+     */
     public static ChildCopy beforeSplit(Parent parent, TokenRange half, Target target) throws IOException {
         ChildCopy copy = new ChildCopy(parent, half, target);
         copy.tracked = new ChangedKeys(half);
@@ -205,7 +209,8 @@ public final class ChildCopy {
     /**
      * Completes the copy from the handover, and makes the snapshot durable.
      *
-     * @return false if the copy is unusable, or if the handover no longer stands, so that a purge may have overtaken the copy
+     * @return false if the copy is unusable, or if the handover no longer stands, so that a purge may have overtaken
+     *     the copy
      */
     public boolean finish(ChildState child, long replicaEpoch) throws IOException {
         boolean hasSurplusHistory =

@@ -8,11 +8,13 @@ import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 
 /**
- * Lets the flushes, merges, snapshots and splits of a server rest as the {@link CpuPressure} demands. The replicas of a shard do this work at the
- * same moment, and at full speed it would delay every request for about a second. Thread-safe.
+ * Lets the flushes, merges, snapshots and splits of a server rest as the {@link CpuPressure} demands. The replicas of a
+ * shard do this work at the same moment, and at full speed it would delay every request for about a second.
+ * Thread-safe.
  *
- * <p>Invariant: a job never rests while somebody waits for it, or while it has written less than {@link #LEAD} times what the log has brought
- * since it began. So resting cannot make merges fall behind, and makes a job at most four times as long.
+ * <p>Invariant: a job never rests while somebody waits for it, or while it has written less than {@link #LEAD} times
+ * what the log has brought since it began. So resting cannot make merges fall behind, and makes a job at most four
+ * times as long.
  */
 public final class BackgroundPace {
     /** About a millisecond of work, which is how long a request may have to wait for the CPU. */

@@ -3,8 +3,8 @@ package io.ringkv.store.storage;
 import com.google.common.hash.Hashing;
 
 /**
- * The arithmetic of a blocked Bloom filter with about 1 % of false positives. All bits of a key lie in one 64-bit word, so a lookup needs
- * only one page of the filter, and one hash serves the filters of all tables. Pure.
+ * The arithmetic of a blocked Bloom filter with about 1 % of false positives. All bits of a key lie in one 64-bit word,
+ * so a lookup needs only one page of the filter, and one hash serves the filters of all tables. Pure.
  */
 public final class BloomFilter {
     private static final int KEYS_PER_WORD = 5;

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the index blocks and Bloom filter pages of all tables of a server within one limit, by the CLOCK algorithm. A table holds its
- * blocks in {@link Slots}, so a hit needs neither a lock nor a hash lookup. Thread-safe.
+ * Keeps the index blocks and Bloom filter pages of all tables of a server within one limit, by the CLOCK algorithm. A
+ * table holds its blocks in {@link Slots}, so a hit needs neither a lock nor a hash lookup. Thread-safe.
  */
 public final class IndexCache {
     /** The object headers and references of one cached block. */

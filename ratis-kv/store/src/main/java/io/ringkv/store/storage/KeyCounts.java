@@ -10,11 +10,12 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers how many records some key ranges of a replica have, so that a count reads only the records near its bounds. Counts learn
- * these segments as they read them, and applying keeps them up to date. Nothing of it is stored or replicated. Thread-safe.
+ * Remembers how many records some key ranges of a replica have, so that a count reads only the records near its bounds.
+ * Counts learn these segments as they read them, and applying keeps them up to date. Nothing of it is stored or
+ * replicated. Thread-safe.
  *
- * <p>Invariant: each segment has the number of its records in the newest state. A reader adds one only if the state from which it
- * began is still the newest.
+ * <p>Invariant: each segment has the number of its records in the newest state. A reader adds one only if the state
+ * from which it began is still the newest.
  */
 public final class KeyCounts {
     /** What a key costs beside its record, so that one limit bounds both many small records and a few large ones. */

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The cache in front of all stores of a server. Only reads add records to it. Thread-safe.
  *
- * <p>A store never changes, so no record can be outdated. The records of a discarded store are
- * unreachable, and are evicted like any others.
+ * <p>A store never changes, so no record can be outdated. The records of a discarded store are unreachable, and are
+ * evicted like any others.
  */
 public final class ReadCache {
     /** Caches nothing. */
@@ -26,7 +26,9 @@ public final class ReadCache {
     private final LongAdder misses = new LongAdder();
     private final long creditMax;
 
-    /** Pays for admissions, and is earned by hits. Records that are evicted unread only keep the garbage collector busy. */
+    /**
+     * Pays for admissions, and is earned by hits. Records that are evicted unread only keep the garbage collector busy.
+     */
     private final AtomicLong credit;
 
     /** @param ways the records per set; 0 turns the cache off */

@@ -43,7 +43,10 @@ public final class ReadWatchdog {
         this.onHang = onHang;
     }
 
-    /** Call it every {@link #CHECK_MILLIS}. It counts calls, so that a pause of the process is not taken for a hung disk. */
+    /**
+     * Call it every {@link #CHECK_MILLIS}. It counts calls, so that a pause of the process is not taken for a hung
+     * disk.
+     */
     public void check() {
         for (Read read : PENDING.values()) {
             if (read.file.toAbsolutePath().startsWith(directory) && ++read.checks == timeoutMillis / CHECK_MILLIS) {

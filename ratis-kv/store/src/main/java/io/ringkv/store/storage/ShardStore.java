@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A sorted map from internal keys to encoded records, in a file that is written once. Keys sort as unsigned bytes.
  *
- * <p>Any number of threads may read. None may still be reading when it is closed. Reads throw {@link StoreException} if the file is
- * damaged.
+ * <p>Any number of threads may read. None may still be reading when it is closed. Reads throw {@link StoreException} if
+ * the file is damaged.
  */
 public interface ShardStore {
     /** The record under the key, or null. */
@@ -42,7 +42,10 @@ public interface ShardStore {
     /** What was given to {@link StoreProvider.Loader#finish}. */
     byte[] summary();
 
-    /** After a cursor has read all entries of an {@linkplain StoreProvider#openUncached uncached} store, reads the rest of its file. */
+    /**
+     * After a cursor has read all entries of an {@linkplain StoreProvider#openUncached uncached} store, reads the rest
+     * of its file.
+     */
     default void verifyRest() {}
 
     /** Leaves the file in place. */
@@ -58,8 +61,8 @@ public interface ShardStore {
         boolean next();
 
         /**
-         * After {@link #next} has thrown {@link StoreException}, moves past the damaged block. {@link #key} is then the last key
-         * that the block may have held.
+         * After {@link #next} has thrown {@link StoreException}, moves past the damaged block. {@link #key} is then the
+         * last key that the block may have held.
          *
          * @return false if the cursor cannot tell where the damage ends
          */

@@ -17,7 +17,9 @@ public final class StoreException extends RuntimeException {
         super(message, cause);
     }
 
-    /** The error of the operating system, if a read failed rather than returned wrong bytes. Such a failure may pass. */
+    /**
+     * The error of the operating system, if a read failed rather than returned wrong bytes. Such a failure may pass.
+     */
     public Optional<IOException> readError() {
         for (Throwable each = getCause(); each != null; each = each.getCause()) {
             if (each instanceof IOException error && each.getCause() instanceof ExecutionException) {

@@ -1,6 +1,8 @@
 package io.ringkv.store.storage;
 
-/** The slowest kind of storage that a read may use. A read that needs a slower one throws {@link NotInMemoryException}. */
+/**
+ * The slowest kind of storage that a read may use. A read that needs a slower one throws {@link NotInMemoryException}.
+ */
 public enum Tier {
     /** The read makes no system call. */
     HEAP,

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An engine in another process is killed at random moments: while it applies, flushes, merges, writes or loads a snapshot,
- * closes or opens. Guards against: that a later open shows a state that never was.
+ * An engine in another process is killed at random moments: while it applies, flushes, merges, writes or loads a
+ * snapshot, closes or opens. Guards against: that a later open shows a state that never was.
  */
 @Tag("system")
 class EngineCrashIT {

@@ -39,8 +39,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Invariant: installing staged tables gives the state that a LOAD of their records gives, also after a crash. An engine without those
- * tables does not pass the entry.
+ * Invariant: installing staged tables gives the state that a LOAD of their records gives, also after a crash. An engine
+ * without those tables does not pass the entry.
  */
 class EngineRestoreTest {
     private static final StoreProvider MAPDB = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));

@@ -32,7 +32,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Invariant: a snapshot is the state at one position, whatever is applied meanwhile; and nothing applied is ever lost. */
+/**
+ * Invariant: a snapshot is the state at one position, whatever is applied meanwhile; and nothing applied is ever lost.
+ */
 class EngineSnapshotTest {
 
     @TempDir

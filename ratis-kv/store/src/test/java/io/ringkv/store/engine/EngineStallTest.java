@@ -15,7 +15,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Invariant: the runs of a replica stay bounded, however slow the merges in the background are, and without a leader's delays. */
+/**
+ * Invariant: the runs of a replica stay bounded, however slow the merges in the background are, and without a leader's
+ * delays.
+ */
 final class EngineStallTest {
     @Test
     void aReplicaWhoseMergesNeverGetTheirTurnMergesBeforeItApplies(@TempDir Path directory) throws Exception {

@@ -10,8 +10,9 @@ import io.ringkv.shardlog.EntryHeader;
 import java.util.Random;
 
 /**
- * A log that is a function of its seed: any part of it can be produced again, in any process. Entry 0 creates the shard, some
- * entries are none of ours (configuration), the others hold a few random writes, in sessions of three clients, on few keys.
+ * A log that is a function of its seed: any part of it can be produced again, in any process. Entry 0 creates the
+ * shard, some entries are none of ours (configuration), the others hold a few random writes, in sessions of three
+ * clients, on few keys.
  */
 final class RandomLog {
 

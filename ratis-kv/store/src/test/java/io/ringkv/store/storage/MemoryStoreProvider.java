@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores on the heap, for tests and for comparison. They keep nothing: after a close the replica is rebuilt from snapshot
- * and log.
+ * Stores on the heap, for tests and for comparison. They keep nothing: after a close the replica is rebuilt from
+ * snapshot and log.
  */
 public final class MemoryStoreProvider implements StoreProvider {
 

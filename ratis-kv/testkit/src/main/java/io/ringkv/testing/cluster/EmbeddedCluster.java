@@ -45,8 +45,9 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Members are named m1, m2, ... and s1, s2, ..., or n1, n2, ... in a cluster {@linkplain EmbeddedClusterOptions#ofNodes of nodes}.
- * The operating system chooses their ports, which they keep across restarts.
+ * <p>Members are named m1, m2, ... and s1, s2, ..., or n1, n2, ... in a cluster
+ * {@linkplain EmbeddedClusterOptions#ofNodes of nodes}. The operating system chooses their ports, which they keep
+ * across restarts.
  *
  * <p>Threading: use the cluster from one thread at a time. Its clients are thread-safe.
  */
@@ -226,7 +227,10 @@ public final class EmbeddedCluster implements AutoCloseable {
         return RingKvClient.connect(clientOptions().build());
     }
 
-    /** Returns a new builder with the endpoints and, if the cluster uses TLS, its CA and a client certificate. It has the admin's credentials, if any. */
+    /**
+     * Returns a new builder with the endpoints and, if the cluster uses TLS, its CA and a client certificate. It has
+     * the admin's credentials, if any.
+     */
     public ClientOptions.Builder clientOptions() {
         ClientOptions.Builder builder = ClientOptions.builder().endpoints(endpoints());
         tls.client().ifPresent(builder::tls);
@@ -283,12 +287,18 @@ public final class EmbeddedCluster implements AutoCloseable {
         return ClusterAccess.addUser(client(), name, List.of(name), READY_TIMEOUT);
     }
 
-    /** Returns the running server with this name, or that of this node. The internals reached through it are not a stable API. */
+    /**
+     * Returns the running server with this name, or that of this node. The internals reached through it are not a
+     * stable API.
+     */
     public ServerProcess server(String name) {
         return running(servers(), name);
     }
 
-    /** Returns the running manager with this name, or that of this node. The internals reached through it are not a stable API. */
+    /**
+     * Returns the running manager with this name, or that of this node. The internals reached through it are not a
+     * stable API.
+     */
     public ManagerProcess manager(String name) {
         return running(managers(), name);
     }
@@ -339,7 +349,10 @@ public final class EmbeddedCluster implements AutoCloseable {
         currentLinks().cutAround(List.of(side));
     }
 
-    /** Cuts the link between two members, in both directions, until {@link #heal} is called. Both still reach all others. */
+    /**
+     * Cuts the link between two members, in both directions, until {@link #heal} is called. Both still reach all
+     * others.
+     */
     public void cutLink(String one, String other) {
         currentLinks().cutBetween(List.of(one), List.of(other));
     }

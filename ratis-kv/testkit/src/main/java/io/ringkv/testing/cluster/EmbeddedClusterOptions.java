@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param serverSettings additional settings for all servers, with the keys of their configuration file
  * @param tls whether all ports require TLS, with a CA and certificates that are created in the directory
  * @param autoSplit whether the cluster splits shards by itself
- * @param nodes whether each server runs with a manager as one node, named n1, n2, ... The nodes choose the members of the manager
- *     group, so {@code managers} has no effect, and {@code serverSettings} may have all settings of a node.
+ * @param nodes whether each server runs with a manager as one node, named n1, n2, ... The nodes choose the members of
+ *     the manager group, so {@code managers} has no effect, and {@code serverSettings} may have all settings of a node.
  */
 public record EmbeddedClusterOptions(
         int servers,
@@ -130,7 +130,10 @@ public record EmbeddedClusterOptions(
         return new EmbeddedClusterOptions(servers, 3, 0, 0, null, Duration.ofSeconds(10), 300, 600, Map.of());
     }
 
-    /** Returns options for the given number of nodes, as {@code ringkv node} runs them, with defaults for everything else. */
+    /**
+     * Returns options for the given number of nodes, as {@code ringkv node} runs them, with defaults for everything
+     * else.
+     */
     public static EmbeddedClusterOptions ofNodes(int nodes) {
         return ofServers(nodes).with(copy -> copy.nodes = true);
     }
@@ -165,7 +168,10 @@ public record EmbeddedClusterOptions(
         return with(copy -> copy.autoSplit = changed);
     }
 
-    /** Returns a copy with one more setting for all servers, or for one if the key has the form {@code s1:KEY} or {@code n1:KEY}. */
+    /**
+     * Returns a copy with one more setting for all servers, or for one if the key has the form {@code s1:KEY} or
+     * {@code n1:KEY}.
+     */
     public EmbeddedClusterOptions withServerSetting(String key, String value) {
         Map<String, String> changed = new TreeMap<>(serverSettings);
         changed.put(key, value);

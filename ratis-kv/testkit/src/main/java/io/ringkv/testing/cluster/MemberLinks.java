@@ -95,8 +95,8 @@ final class MemberLinks implements AutoCloseable {
     }
 
     /**
-     * Cuts a member's Raft links while it is being killed. Its threads can take seconds to end, and its heartbeats would meanwhile
-     * keep the others from electing a leader.
+     * Cuts a member's Raft links while it is being killed. Its threads can take seconds to end, and its heartbeats
+     * would meanwhile keep the others from electing a leader.
      */
     void withoutRaftLinks(String member, Runnable kill) {
         try (LinkFaults faults = LinkFaults.open()) {

@@ -24,7 +24,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Derives the configuration of each member of an embedded cluster from the options, and starts the member. Thread-safe. */
+/**
+ * Derives the configuration of each member of an embedded cluster from the options, and starts the member. Thread-safe.
+ */
 final class MemberStarter {
     private final EmbeddedClusterOptions options;
     private final Function<ServerConfig, ServerProcess> startServer;

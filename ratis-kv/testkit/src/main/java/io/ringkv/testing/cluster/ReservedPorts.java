@@ -15,9 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the kernel from assigning a stopped member's ports to another socket, because the member restarts on them. A socket that is
- * bound but does not listen does that: connections are still refused, and the member can bind the port beside it. Only Linux allows the
- * second bind, so other systems reserve nothing. Thread-safe.
+ * Keeps the kernel from assigning a stopped member's ports to another socket, because the member restarts on them. A
+ * socket that is bound but does not listen does that: connections are still refused, and the member can bind the port
+ * beside it. Only Linux allows the second bind, so other systems reserve nothing. Thread-safe.
  */
 final class ReservedPorts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReservedPorts.class);

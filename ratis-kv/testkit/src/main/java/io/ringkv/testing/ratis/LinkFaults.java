@@ -64,7 +64,9 @@ public final class LinkFaults implements AutoCloseable {
         return faults;
     }
 
-    /** Refuses every request that {@code covered} accepts, until the fault is closed. It is called on Ratis' threads. */
+    /**
+     * Refuses every request that {@code covered} accepts, until the fault is closed. It is called on Ratis' threads.
+     */
     public Fault refuse(Predicate<LinkRequest> covered) {
         if (closed.get()) {
             throw new IllegalStateException("These link faults are closed.");

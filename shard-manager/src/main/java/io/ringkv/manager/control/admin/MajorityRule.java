@@ -18,8 +18,8 @@ import java.util.function.BiPredicate;
 import java.util.function.UnaryOperator;
 
 /**
- * The rule for every change that gives up a server's replicas without copying them first: each shard must keep a majority of
- * healthy replicas. A server in maintenance does not count, because it may stop at any moment.
+ * The rule for every change that gives up a server's replicas without copying them first: each shard must keep a
+ * majority of healthy replicas. A server in maintenance does not count, because it may stop at any moment.
  */
 final class MajorityRule {
     private final ClusterState state;
@@ -33,7 +33,9 @@ final class MajorityRule {
         this.entering = entering;
     }
 
-    /** Throws SAFETY_REFUSED if the change would stop a shard and is not forced. Returns the warning for a forced one. */
+    /**
+     * Throws SAFETY_REFUSED if the change would stop a shard and is not forced. Returns the warning for a forced one.
+     */
     List<String> check(ChangeRequest request) {
         if (request.getRemoveServer().getForce()) {
             ServerId server = ServerNames.find(state, request.getRemoveServer().getServer());
@@ -59,7 +61,10 @@ final class MajorityRule {
         return List.of();
     }
 
-    /** Decides a planned change now, and returns what adds the verdict to its plan. A plan that is refused already stays as it is. */
+    /**
+     * Decides a planned change now, and returns what adds the verdict to its plan. A plan that is refused already stays
+     * as it is.
+     */
     UnaryOperator<ClusterPlan> verdictOn(PlanQuestion question) {
         ChangeRequest.Builder change = question.hasRemoveServer()
                 ? ChangeRequest.newBuilder().setRemoveServer(question.getRemoveServer())

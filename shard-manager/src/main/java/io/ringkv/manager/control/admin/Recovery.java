@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * replicated state and the heartbeats of one instant; one instance answers one request. Confined to the control thread.
  *
  * <p>The best survivor is the one whose log ends last, by term and then index: it holds every committed entry that any
- * survivor holds. Among equals, one whose store is damaged beyond repair comes last, because recovering from it may lose keys.
- * The quarantined files of a LOST replica count only if the shard has no other replica.
+ * survivor holds. Among equals, one whose store is damaged beyond repair comes last, because recovering from it may
+ * lose keys. The quarantined files of a LOST replica count only if the shard has no other replica.
  */
 final class Recovery {
     private static final Comparator<Candidate> BY_LOG = Comparator.comparingLong(

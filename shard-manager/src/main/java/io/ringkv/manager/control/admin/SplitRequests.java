@@ -28,7 +28,10 @@ import io.ringkv.support.text.ByteSize;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Checks and plans an operator's requests about splits. One instance answers one request; confined to the control thread. */
+/**
+ * Checks and plans an operator's requests about splits. One instance answers one request; confined to the control
+ * thread.
+ */
 final class SplitRequests {
     private final ClusterState state;
     private final ClusterController controller;
@@ -60,7 +63,10 @@ final class SplitRequests {
                 shard.record().id(), split, "the lower half becomes shard " + split.child(), Requester.OPERATOR));
     }
 
-    /** The command that changes the policy; null if nothing changes. A refused one is not logged: older managers could not read it. */
+    /**
+     * The command that changes the policy; null if nothing changes. A refused one is not logged: older managers could
+     * not read it.
+     */
     @Nullable
     SetSplitPolicy command(SetAutoSplit request) {
         SetSplitPolicy command = new SetSplitPolicy(policy(request));

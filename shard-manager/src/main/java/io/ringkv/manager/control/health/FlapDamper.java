@@ -6,14 +6,17 @@ import java.util.Set;
 
 /**
  * Damps conditions that come and go, as routers damp flapping routes. A condition is active once it has held for
- * {@link #CONFIRM_MILLIS}, and until it has been absent for as long. It is remembered for {@link #HOLD_FIRST_MILLIS} after it has ended, and twice as long after each
- * relapse. Not thread-safe.
+ * {@link #CONFIRM_MILLIS}, and until it has been absent for as long. It is remembered for {@link #HOLD_FIRST_MILLIS}
+ * after it has ended, and twice as long after each relapse. Not thread-safe.
  *
  * @param <K> identifies a condition
  */
 final class FlapDamper<K> {
 
-    /** Longer than a garbage collection or a lost probe, and shorter than a new manager leader waits before it rebalances. */
+    /**
+     * Longer than a garbage collection or a lost probe, and shorter than a new manager leader waits before it
+     * rebalances.
+     */
     static final long CONFIRM_MILLIS = 3_000;
 
     static final long HOLD_FIRST_MILLIS = 10_000;

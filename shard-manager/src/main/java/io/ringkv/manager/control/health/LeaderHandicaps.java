@@ -21,9 +21,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finds the voters that would lead badly, from the fsync times, probes and uptimes in the heartbeats and from the preferred zones.
- * Every measurement is compared with those of other servers, so load that slows all of them is no handicap, and passes through a
- * {@link FlapDamper}.
+ * Finds the voters that would lead badly, from the fsync times, probes and uptimes in the heartbeats and from the
+ * preferred zones. Every measurement is compared with those of other servers, so load that slows all of them is no
+ * handicap, and passes through a {@link FlapDamper}.
  *
  * <p>Soft state of one leader term. Confined to the control thread.
  */
@@ -96,7 +96,10 @@ public final class LeaderHandicaps {
                 .collect(Collectors.toSet());
     }
 
-    /** Compares a server's better period with the others' worse one, because disks that slow down together report it at different times. */
+    /**
+     * Compares a server's better period with the others' worse one, because disks that slow down together report it at
+     * different times.
+     */
     private static Map<ServerId, Integer> slowDisks(Map<ServerId, HeartbeatRequest> latest) {
         Map<ServerId, FsyncTimes> times = new TreeMap<>();
         latest.forEach((server, heartbeat) -> {

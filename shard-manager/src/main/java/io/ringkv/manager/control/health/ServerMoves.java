@@ -33,8 +33,8 @@ public final class ServerMoves {
      * @param bootId of the process that wants to register
      * @param latest the server's last heartbeat in this term; null if there is none
      * @param mayBeAlive the server has not been silent for long enough, or its probes still reach other servers
-     * @throws RingKvException {@code ADDRESS_CHANGED} if the registered process keeps sending heartbeats, and {@code
-     *     UNAVAILABLE} with a retry delay while that is not known
+     * @throws RingKvException {@code ADDRESS_CHANGED} if the registered process keeps sending heartbeats, and
+     *     {@code UNAVAILABLE} with a retry delay while that is not known
      */
     public void check(ServerRecord server, long bootId, @Nullable HeartbeatRequest latest, boolean mayBeAlive) {
         if (!mayBeAlive || (latest != null && latest.getStopping())) {

@@ -59,8 +59,8 @@ public final class ShardObserver {
     }
 
     /**
-     * Servers whose reports tell how an operation goes, and which it may instruct: the voters, the source, and the target,
-     * which may lead as soon as it votes, and that is before the manager has logged that it does.
+     * Servers whose reports tell how an operation goes, and which it may instruct: the voters, the source, and the
+     * target, which may lead as soon as it votes, and that is before the manager has logged that it does.
      */
     public static SortedSet<ServerId> serversConcerned(ManagedShard shard, OperationOrder order) {
         SortedSet<ServerId> servers = new TreeSet<>(shard.record().voters());
@@ -116,8 +116,8 @@ public final class ShardObserver {
     }
 
     /**
-     * Whether a live first voter of a split's child has failed to create its replica, although the others have long had a
-     * leader. It is then rebuilt like a voter that has lost its files.
+     * Whether a live first voter of a split's child has failed to create its replica, although the others have long had
+     * a leader. It is then rebuilt like a voter that has lost its files.
      */
     public boolean lacksCopy(ServerId voter, ManagedShard shard) {
         if (shard.record().rangeEpoch() == ManagedShard.FIRST_EPOCH

@@ -8,8 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Removes the child's half from the size that a parent reports, which includes that half until it is purged. The result is
- * an estimate, because the child reports its present size and not the one that it inherited. Stateless.
+ * Removes the child's half from the size that a parent reports, which includes that half until it is purged. The result
+ * is an estimate, because the child reports its present size and not the one that it inherited. Stateless.
  */
 final class SplitSizes {
     private SplitSizes() {}

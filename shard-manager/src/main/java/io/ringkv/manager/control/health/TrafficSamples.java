@@ -5,7 +5,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** The counters of one server over the five minutes that the console's charts show.  */
+/** The counters of one server over the five minutes that the console's charts show. */
 final class TrafficSamples {
     private static final long INTERVAL_MILLIS = 3_000;
     private static final int SAMPLES_MAX = 101;

@@ -317,8 +317,8 @@ public final class ClusterController {
     }
 
     /**
-     * Whether this manager is in a node with a broken link, and another member is in a node without one. The server at the
-     * other end of the link can report to that member only, and gets no instructions until it leads.
+     * Whether this manager is in a node with a broken link, and another member is in a node without one. The server at
+     * the other end of the link can report to that member only, and gets no instructions until it leads.
      */
     public boolean hasBetterConnectedMember(ManagerId self) {
         ManagerRecord own = state.managers().member(self);

@@ -295,7 +295,10 @@ public final class ManagerControl {
                 .toList();
     }
 
-    /** Whether this manager leads, and no server has reached it for long or more would reach another. Control thread only. */
+    /**
+     * Whether this manager leads, and no server has reached it for long or more would reach another. Control thread
+     * only.
+     */
     public boolean isIsolated() {
         return controller != null && (controller.isIsolated() || controller.hasBetterConnectedMember(self));
     }
@@ -310,7 +313,10 @@ public final class ManagerControl {
         }
     }
 
-    /** A server can get a map from another manager before this one's next tick. That must not make this manager's log seem out of date. */
+    /**
+     * A server can get a map from another manager before this one's next tick. That must not make this manager's log
+     * seem out of date.
+     */
     private @Nullable ClusterController controllerAt(long ringEpochSeen) {
         boolean hasToFollow = controller != null
                 && controller.ringEpoch() < ringEpochSeen
@@ -323,7 +329,10 @@ public final class ManagerControl {
         return controller;
     }
 
-    /** Tells the controller that a proposal has ended, which makes it pass over the cluster unless it has followed the log since. */
+    /**
+     * Tells the controller that a proposal has ended, which makes it pass over the cluster unless it has followed the
+     * log since.
+     */
     private void proposalEnded(Runnable tell) {
         run(() -> {
             if (log.state().isLarge()) {

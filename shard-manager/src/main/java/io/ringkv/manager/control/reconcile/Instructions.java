@@ -166,8 +166,9 @@ public final class Instructions {
     }
 
     /**
-     * Names the shard's last split, so that a survivor that lacks it keeps the child's half. If the child no longer needs the
-     * handover, it is ended like any other. A survivor that lacks an earlier split too would hand over too wide a range.
+     * Names the shard's last split, so that a survivor that lacks it keeps the child's half. If the child no longer
+     * needs the handover, it is ended like any other. A survivor that lacks an earlier split too would hand over too
+     * wide a range.
      */
     private static RecoverReplica.Builder withSplit(ClusterState state, ManagedShard shard, ReplicaReport survivor) {
         ManagedShard child = state.childOf(shard);
@@ -216,7 +217,10 @@ public final class Instructions {
                 .build();
     }
 
-    /** Whether the first replica of a shard that was recovered with loss is still to be made, as far as its server has said. */
+    /**
+     * Whether the first replica of a shard that was recovered with loss is still to be made, as far as its server has
+     * said.
+     */
     public static boolean isBeingRecovered(ManagedShard shard, HeartbeatCache heartbeats) {
         List<ServerId> voters = shard.record().voters();
         if (shard.formerGroup() == null || voters.size() != 1) {

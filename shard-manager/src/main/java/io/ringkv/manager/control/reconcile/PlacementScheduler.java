@@ -43,9 +43,9 @@ import org.jspecify.annotations.Nullable;
  * many as the limits allow.
  *
  * <p>It is cautious about starting. A new leader waits until every expected server has reported or has become suspect.
- * Rebalancing waits while servers join, leave and restart. A shard is skipped for a while after an operation on it has failed,
- * and as long as its initial leader is being moved, it has no known leader, or its replicas differ and the correct one
- * is unknown.
+ * Rebalancing waits while servers join, leave and restart. A shard is skipped for a while after an operation on it has
+ * failed, and as long as its initial leader is being moved, it has no known leader, or its replicas differ and the
+ * correct one is unknown.
  *
  * <p>Soft state of one leader term. Confined to the control thread.
  */
@@ -233,7 +233,10 @@ public final class PlacementScheduler {
         return nowMillis - presenceSinceMillis >= settings.operations().calmMillis();
     }
 
-    /** In a rolling restart, each move would put load on the server that has just started, and the next stop would undo it. */
+    /**
+     * In a rolling restart, each move would put load on the server that has just started, and the next stop would undo
+     * it.
+     */
     private boolean mayRebalance(long nowMillis) {
         return isCalm(nowMillis) && state.servers().keySet().stream().noneMatch(this::isRestarting);
     }

@@ -88,7 +88,10 @@ public final class PlacementViews {
                 replicasMax(latest));
     }
 
-    /** How many replicas a server accepts according to its latest heartbeat. Servers of the first release report no limit. */
+    /**
+     * How many replicas a server accepts according to its latest heartbeat. Servers of the first release report no
+     * limit.
+     */
     public static int replicasMax(@Nullable HeartbeatRequest latest) {
         return latest != null && latest.getVitals().hasMemory()
                 ? Math.max(0, latest.getVitals().getMemory().getReplicasMax())
@@ -119,8 +122,8 @@ public final class PlacementViews {
     }
 
     /**
-     * The most that any voter reports: a shard without a leader is as large as before. If it counted as nothing, its servers
-     * would seem to have room, and every election could start a move.
+     * The most that any voter reports: a shard without a leader is as large as before. If it counted as nothing, its
+     * servers would seem to have room, and every election could start a move.
      */
     private static long bytesOfVoters(ManagedShard shard, HeartbeatCache heartbeats) {
         long most = 0;

@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the shards that stay much busier than the others, from the request counters of their leaders. Soft state of one leader
- * term. Confined to the control thread.
+ * Finds the shards that stay much busier than the others, from the request counters of their leaders. Soft state of one
+ * leader term. Confined to the control thread.
  */
 final class BusyShards {
     static final long WINDOW_MILLIS = 10_000;
@@ -83,7 +83,9 @@ final class BusyShards {
                 .orElse(0);
     }
 
-    /** Another leader has another counter, so the last rate stands in for one window. A split starts the count again. */
+    /**
+     * Another leader has another counter, so the last rate stands in for one window. A split starts the count again.
+     */
     private static Load measure(ReplicaReport leader, @Nullable Load before, long millis) {
         if (before == null || before.rangeEpoch() != leader.getRangeEpoch()) {
             return new Load(leader.getTerm(), leader.getRangeEpoch(), leader.getLoad(), 0, 0);

@@ -19,12 +19,12 @@ import java.util.List;
 import java.util.function.BiPredicate;
 
 /**
- * Follows a split from the moment that a replica has applied it: publishes it, has the child created, and ends the handover.
- * All of it follows from the shard map and the reports, so it survives the loss of the operation in any kind of recovery.
- * Confined to the control thread.
+ * Follows a split from the moment that a replica has applied it: publishes it, has the child created, and ends the
+ * handover. All of it follows from the shard map and the reports, so it survives the loss of the operation in any kind
+ * of recovery. Confined to the control thread.
  *
- * <p>Invariants: all first replicas of a child are made of the same handover, and a handover ends only when the child has
- * all its voters.
+ * <p>Invariants: all first replicas of a child are made of the same handover, and a handover ends only when the child
+ * has all its voters.
  */
 public final class Handovers {
     private final HeartbeatCache heartbeats;
@@ -82,8 +82,8 @@ public final class Handovers {
     }
 
     /**
-     * Whether the child still has its first voters, and may begin with this replica's handover. One that a recovery made
-     * lacks writes, so it serves only for a recovery of the child.
+     * Whether the child still has its first voters, and may begin with this replica's handover. One that a recovery
+     * made lacks writes, so it serves only for a recovery of the child.
      */
     public static boolean acceptsHandover(ManagedShard child, ReplicaReport parent) {
         ShardRecord record = child.record();

@@ -10,12 +10,17 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A split that separates a busy or large keyspace from the other keyspaces of its shard. It takes at most two. Or one that halves a crowded shard. */
+/**
+ * A split that separates a busy or large keyspace from the other keyspaces of its shard. It takes at most two. Or one
+ * that halves a crowded shard.
+ */
 record KeyspaceSplit(Token token, String reason) {
     /** A keyspace is large while it can still be copied within seconds, because the second split has to copy it. */
     private static final long LARGE_BYTES = 256L << 20;
 
-    /** Each backup writes the descriptions of all keyspaces of a shard in one log entry, and each manifest repeats them. */
+    /**
+     * Each backup writes the descriptions of all keyspaces of a shard in one log entry, and each manifest repeats them.
+     */
     private static final int CROWDED_KEYSPACES = 2_000;
 
     /** Returns the split of a shard with too many keyspaces, whose tokens are spread evenly; null if it has fewer. */

@@ -52,7 +52,10 @@ public final class SplitCheck {
                 .count();
     }
 
-    /** The size of a replica without the history of its keys and keyspaces. History passes, whereas a split is permanent. */
+    /**
+     * The size of a replica without the history of its keys and keyspaces. History passes, whereas a split is
+     * permanent.
+     */
     public static long dataBytesOf(ReplicaReport report) {
         long besideData = report.getKeyspacesList().stream()
                 .mapToLong(keyspace -> keyspace.getStoredBytes() - keyspace.getDataBytes())

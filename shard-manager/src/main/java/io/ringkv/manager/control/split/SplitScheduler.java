@@ -33,8 +33,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts splits, one at a time: of a shard that is too large, of the widest one if a server could have no replica, and of one
- * that stays busy. Soft state of one leader term. Confined to the control thread.
+ * Starts splits, one at a time: of a shard that is too large, of the widest one if a server could have no replica, and
+ * of one that stays busy. Soft state of one leader term. Confined to the control thread.
  */
 public final class SplitScheduler {
     private static final long LOOK_MILLIS = 1_000;
@@ -77,7 +77,10 @@ public final class SplitScheduler {
         this.groups = groups;
     }
 
-    /** Turns automatic splitting on in a new cluster that wants it, and returns whether its placement must wait for that. */
+    /**
+     * Turns automatic splitting on in a new cluster that wants it, and returns whether its placement must wait for
+     * that.
+     */
     public boolean turnOnBeforePlacement(ClusterState state) {
         SplitPolicy policy = state.operations().splitPolicy();
         ClusterSettings settings = state.requireBootstrapRecord().settings();

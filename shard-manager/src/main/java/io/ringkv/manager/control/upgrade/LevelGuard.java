@@ -16,8 +16,8 @@ public final class LevelGuard {
     private LevelGuard() {}
 
     /**
-     * Proposes a command. One that is logged only if it takes effect waits until all earlier entries are applied, and is
-     * then decided here exactly as the log will decide it.
+     * Proposes a command. One that is logged only if it takes effect waits until all earlier entries are applied, and
+     * is then decided here exactly as the log will decide it.
      *
      * @param thread the calling thread, on which all commands are proposed, so that none can come in between
      */

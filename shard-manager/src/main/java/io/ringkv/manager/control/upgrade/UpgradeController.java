@@ -86,8 +86,8 @@ public final class UpgradeController {
     /**
      * Raises a new cluster, whose shards could be placed now, to the highest level that all of its processes support.
      *
-     * @return whether the placement must wait. It does not wait for a process of an older release, and only briefly
-     *     for a manager that is silent, unless the cluster is created for a restore
+     * @return whether the placement must wait. It does not wait for a process of an older release, and only briefly for
+     *     a manager that is silent, unless the cluster is created for a restore
      */
     public boolean raiseBeforePlacement(ClusterState state, long nowMillis) {
         // An older release may not understand the backup, and 0.1 would create open shards.

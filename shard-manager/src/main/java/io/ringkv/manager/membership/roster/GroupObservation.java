@@ -52,8 +52,9 @@ public record GroupObservation(
     }
 
     /**
-     * Whether the leader sends its log to all other voters. Raft may have forgotten one whose appender failed while it was being
-     * caught up (Ratis: {@code LeaderStateImpl#restart}, {@code #checkStaging}); the next leader knows it again.
+     * Whether the leader sends its log to all other voters. Raft may have forgotten one whose appender failed while it
+     * was being caught up (Ratis: {@code LeaderStateImpl#restart}, {@code #checkStaging}); the next leader knows it
+     * again.
      */
     public boolean sendsToAll() {
         return voters.stream().allMatch(voter -> voter.equals(self) || others.containsKey(voter));

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Algorithm.</b> (1) {@link ReplicaBalancer}. (2) If there are no replicas to move, and none are being moved,
  * {@link LeaderBalancer}: moves change leaders, so these are rebalanced once, afterwards. (3) If there are no leaders
- * to change either, {@link RequestBalancer} and then {@link LoadBalancer}. All judge a placement as it will be when what is in progress has
- * succeeded.
+ * to change either, {@link RequestBalancer} and then {@link LoadBalancer}. All judge a placement as it will be when
+ * what is in progress has succeeded.
  *
  * <p>Example: servers a b c with six shards on all three, and d joins empty. Counts 6 6 6 0 become 5 5 4 4 by four
  * moves; that is its fair share, 18 / 4 rounded down. Then leaders 2 2 2 0 become 2 2 1 1 by one transfer, and nothing
@@ -49,8 +49,8 @@ public final class Balancer {
     private Balancer() {}
 
     /**
-     * What to change, if nothing is wrong. The proposals can be carried out in any order and any of them alone, except that
-     * an exchange of data or leaders is of use only as a whole.
+     * What to change, if nothing is wrong. The proposals can be carried out in any order and any of them alone, except
+     * that an exchange of data or leaders is of use only as a whole.
      */
     public static List<ShardChange> propose(PlacementView view) {
         List<ShardView> busy = view.shards().stream().filter(ShardView::isBusy).toList();

@@ -14,9 +14,10 @@ import java.util.stream.IntStream;
 /**
  * Takes requests off a busy server by transferring leaderships, which copies no data.
  *
- * <p>A server that leads more shards than the other gives one; else two are exchanged, so the counts stay as even as they are. The greater
- * rate of the pair must fall by a fifth and by {@link #LEAST_GAIN}, so this comes to an end, and small changes start nothing. If only half of an
- * exchange is carried out, {@link LeaderBalancer} passes on the shard with the fewest requests.
+ * <p>A server that leads more shards than the other gives one; else two are exchanged, so the counts stay as even as
+ * they are. The greater rate of the pair must fall by a fifth and by {@link #LEAST_GAIN}, so this comes to an end, and
+ * small changes start nothing. If only half of an exchange is carried out, {@link LeaderBalancer} passes on the shard
+ * with the fewest requests.
  *
  * <p>Used once, by one thread.
  */
@@ -26,7 +27,9 @@ final class RequestBalancer {
 
     private static final int LEAST_GAIN_PARTS = 5;
 
-    /** A shard given, and one returned or {@link Layout#NONE}; and the rate of the busier of the two servers afterwards. */
+    /**
+     * A shard given, and one returned or {@link Layout#NONE}; and the rate of the busier of the two servers afterwards.
+     */
     private record Exchange(int source, int target, int given, int returned, long greaterRate) {}
 
     private final Layout layout;

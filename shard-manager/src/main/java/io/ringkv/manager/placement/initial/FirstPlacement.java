@@ -31,15 +31,16 @@ import java.util.TreeMap;
  *   <li>Every pair of servers has few shards in common, so that the work of a server that dies falls on many.
  * </ol>
  *
- * <p><b>Algorithm.</b> (1) {@link ZoneLimits}: how many replicas of one shard a zone may hold. (2) {@link ReplicaQuotas}:
- * how many replicas each server gets, filled like water: always one more to the server that has the fewest, until its zone
- * is full. (3) {@link ReplicaSpread}: shard by shard, take the servers that must be taken for the rest to work out, then
- * those that share the fewest shards with the ones taken. It never runs into a dead end; its comment says why. (4) {@link
- * LeaderSpread}: the least loaded voter leads; then leaderships are passed along chains from servers that lead most to
- * servers that lead at least two less, until there is no such chain, which is the optimum.
+ * <p><b>Algorithm.</b> (1) {@link ZoneLimits}: how many replicas of one shard a zone may hold. (2)
+ * {@link ReplicaQuotas}: how many replicas each server gets, filled like water: always one more to the server that has
+ * the fewest, until its zone is full. (3) {@link ReplicaSpread}: shard by shard, take the servers that must be taken
+ * for the rest to work out, then those that share the fewest shards with the ones taken. It never runs into a dead end;
+ * its comment says why. (4) {@link LeaderSpread}: the least loaded voter leads; then leaderships are passed along
+ * chains from servers that lead most to servers that lead at least two less, until there is no such chain, which is the
+ * optimum.
  *
- * <p>Example, 3 servers a b c without zones, 2 shards, 3 replicas: quotas 2 2 2; both shards on all three; shard 1 is led
- * by a, shard 2 by b. With a fourth server d: quotas 2 2 1 1, shard 1 on a b c, shard 2 on a b d, led by a and b.
+ * <p>Example, 3 servers a b c without zones, 2 shards, 3 replicas: quotas 2 2 2; both shards on all three; shard 1 is
+ * led by a, shard 2 by b. With a fourth server d: quotas 2 2 1 1, shard 1 on a b c, shard 2 on a b d, led by a and b.
  *
  * <p>Servers are taken in the order of their ids, not in the order given. Time: O(shards × servers × replicas²).
  */

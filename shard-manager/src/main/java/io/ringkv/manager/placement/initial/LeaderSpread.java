@@ -9,9 +9,9 @@ import java.util.List;
 /**
  * Chooses one voter of each shard as its first leader, so that leaders per server are as even as the voters allow.
  *
- * <p>An assignment is the evenest possible exactly when no chain of shards exists along which leadership could be passed
- * from one server to another that leads at least two less (semi-matchings: Harvey, Ladner, Lovász, Tamir 2006). Where all
- * servers have the same number of replicas, give or take one, that optimum is within one.
+ * <p>An assignment is the evenest possible exactly when no chain of shards exists along which leadership could be
+ * passed from one server to another that leads at least two less (semi-matchings: Harvey, Ladner, Lovász, Tamir 2006).
+ * Where all servers have the same number of replicas, give or take one, that optimum is within one.
  *
  * <p>Used once, by one thread.
  */

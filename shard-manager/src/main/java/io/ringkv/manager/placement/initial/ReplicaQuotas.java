@@ -10,9 +10,9 @@ public final class ReplicaQuotas {
     private ReplicaQuotas() {}
 
     /**
-     * Hands out {@code shards × replicationFactor} replicas one by one, each to the server that has the fewest (of equals,
-     * the first) and whose zone is not full. A server never gets more than one per shard, a zone never more per shard than
-     * its limit.
+     * Hands out {@code shards × replicationFactor} replicas one by one, each to the server that has the fewest (of
+     * equals, the first) and whose zone is not full. A server never gets more than one per shard, a zone never more per
+     * shard than its limit.
      */
     public static int[] fill(Zones zones, int[] zoneLimits, int shards, int replicationFactor) {
         int[] quotas = new int[zones.servers()];

@@ -6,12 +6,13 @@ import java.util.Arrays;
 /**
  * Chooses the servers of each shard so that every server ends with exactly its quota.
  *
- * <p>Why there is no dead end. With m shards left, let a(s) be what server s still has to get, and A(z) the sum over zone
- * z with limit c(z). Before each shard the following holds, and is kept: a(s) ≤ m, A(z) ≤ m·c(z), and the sum of all a(s)
- * is m times the number of replicas. Taking the share a(s)/m of every server fulfils all of: one shard's number of
- * replicas in total; between A(z) − (m−1)·c(z) and c(z) in each zone; exactly 1 of every server with a(s) = m. Servers and
- * zones are nested sets, and such a system that has a fractional solution has a whole-number one. So any choice inside
- * these bounds leads to the same situation with m−1: the choice is free, and is used to spread pairs of servers.
+ * <p>Why there is no dead end. With m shards left, let a(s) be what server s still has to get, and A(z) the sum over
+ * zone z with limit c(z). Before each shard the following holds, and is kept: a(s) ≤ m, A(z) ≤ m·c(z), and the sum of
+ * all a(s) is m times the number of replicas. Taking the share a(s)/m of every server fulfils all of: one shard's
+ * number of replicas in total; between A(z) − (m−1)·c(z) and c(z) in each zone; exactly 1 of every server with a(s) =
+ * m. Servers and zones are nested sets, and such a system that has a fractional solution has a whole-number one. So any
+ * choice inside these bounds leads to the same situation with m−1: the choice is free, and is used to spread pairs of
+ * servers.
  *
  * <p>Used once, by one thread.
  */
@@ -69,7 +70,9 @@ final class ReplicaSpread {
         }
     }
 
-    /** Of the servers that may be taken: fewest shards in common with those taken, then most left to get, then first. */
+    /**
+     * Of the servers that may be taken: fewest shards in common with those taken, then most left to get, then first.
+     */
     private int best(Choice choice, int onlyZone) {
         int best = -1;
         long bestShared = 0;

@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The default number of shards of a new cluster. Each replica has its own log, fsync and threads, so a shard that no server
- * or core needs only makes writes slower.
+ * The default number of shards of a new cluster. Each replica has its own log, fsync and threads, so a shard that no
+ * server or core needs only makes writes slower.
  */
 public final class ShardCount {
     private static final int FEWEST = 2;

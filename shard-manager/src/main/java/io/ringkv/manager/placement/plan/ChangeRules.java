@@ -27,8 +27,8 @@ public final class ChangeRules {
     private ChangeRules() {}
 
     /**
-     * Why the change is impossible, one sentence each with what would help; empty if it is possible as far as can be said
-     * without trying. A {@link Plan} tries.
+     * Why the change is impossible, one sentence each with what would help; empty if it is possible as far as can be
+     * said without trying. A {@link Plan} tries.
      */
     public static List<String> refusals(PlacementView view, PlannedChange change) {
         if (change instanceof PlannedChange.Join join) {

@@ -22,8 +22,8 @@ import java.util.List;
  *
  * <p><b>Algorithm.</b> (1) {@link ViolationScanner}: every shard and every server is looked at by itself. (2)
  * Violations are sorted: by kind, then by how many more voters the shard could lose, then by shard, then by server. (3)
- * {@link TargetPlan}: the final servers of the shards that need repair. (4) In the order of violations, {@link RepairPlanner}
- * chooses what to do and plays it on the layout, so that later choices see it.
+ * {@link TargetPlan}: the final servers of the shards that need repair. (4) In the order of violations,
+ * {@link RepairPlanner} chooses what to do and plays it on the layout, so that later choices see it.
  *
  * <p>Example, servers a b c d, three replicas wanted, b is DOWN, shard 1 on a b c, shard 2 on a b d: shard 1 finds its
  * replacement on d, shard 2 on c.

@@ -242,7 +242,10 @@ final class RepairPlanner {
         return remove(violation, candidates[0], PlacementRule.REMOVE_SURPLUS, problem, voterGain(shard, -1));
     }
 
-    /** The first replica that does not serve as it should, such as a copy that has just failed: a sound one must not go before it. */
+    /**
+     * The first replica that does not serve as it should, such as a copy that has just failed: a sound one must not go
+     * before it.
+     */
     private int unfit(int shard) {
         return Arrays.stream(layout.voters(shard))
                 .filter(voter -> voter != layout.leader(shard)
@@ -349,8 +352,9 @@ final class RepairPlanner {
     }
 
     /**
-     * Replicas that a shard with too many could do without: those that shall go when all is planned together; from the most crowded zone first; the leader last, because it
-     * would have to be changed, and keeping leaders keeps shards even; then from the servers that have the most.
+     * Replicas that a shard with too many could do without: those that shall go when all is planned together; from the
+     * most crowded zone first; the leader last, because it would have to be changed, and keeping leaders keeps shards
+     * even; then from the servers that have the most.
      */
     private int[] spareable(int shard) {
         return serving(

@@ -16,15 +16,16 @@ import java.util.function.IntConsumer;
 /**
  * Plans the final servers of all shards that need repair, considering these shards together.
  *
- * <p><b>Goals.</b> The final placement is as balanced as possible, so that no replica is copied twice. If only some repairs can start, a
- * new plan for the rest needs the same number of copies.
+ * <p><b>Goals.</b> The final placement is as balanced as possible, so that no replica is copied twice. If only some
+ * repairs can start, a new plan for the rest needs the same number of copies.
  *
  * <p><b>Constraints.</b> Those of {@link Constraints}. No shard is copied more often than repairing it takes.
  *
- * <p><b>Algorithm.</b> (1) It repairs a copy of the layout greedily until no violation has a remedy. That includes shards that are on
- * hold or must change their leader first, because their turn comes soon. (2) While {@link ChainSearch} finds a chain that ends at a server
- * with at least two replicas fewer, it moves planned replicas along it: a new replica to any server that may have it, and one that stays
- * to a server whose replica of the same shard was to be removed.
+ * <p><b>Algorithm.</b> (1) It repairs a copy of the layout greedily until no violation has a remedy. That includes
+ * shards that are on hold or must change their leader first, because their turn comes soon. (2) While
+ * {@link ChainSearch} finds a chain that ends at a server with at least two replicas fewer, it moves planned replicas
+ * along it: a new replica to any server that may have it, and one that stays to a server whose replica of the same
+ * shard was to be removed.
  *
  * <p>Example: three shards leave a server, and a, b and c have equally many replicas. The first takes a, the second b;
  * the third is on c already, and would make a the second time. Instead the first one is given to c, and the third to a.
@@ -36,7 +37,10 @@ final class TargetPlan implements ChainSearch.Passing, RepairPlanner.Targets {
     /** Enough for every replica of a shard to be replaced; what is not planned is chosen when its turn comes. */
     private static final int ROUNDS_MOST = 20;
 
-    /** Limits the searches in a row that do not improve the balance. Zone limits can otherwise keep a chain going indefinitely. */
+    /**
+     * Limits the searches in a row that do not improve the balance. Zone limits can otherwise keep a chain going
+     * indefinitely.
+     */
     private static final int IDLE_SEARCHES_MOST = 50;
 
     /** The placement after all planned repairs. */

@@ -1,4 +1,6 @@
-/** Converts the parts of the replicated state to and from the protobuf messages of commands, events and snapshots. Pure. */
+/**
+ * Converts the parts of the replicated state to and from the protobuf messages of commands, events and snapshots. Pure.
+ */
 @NullMarked
 package io.ringkv.manager.state.message;
 

@@ -11,8 +11,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Raft does to a configuration, without Raft: a change is staged, then appended by the leader of a term, then committed;
- * a leader that falls takes what is staged with it, and what is appended lives on or not, as chance will have it.
+ * What Raft does to a configuration, without Raft: a change is staged, then appended by the leader of a term, then
+ * committed; a leader that falls takes what is staged with it, and what is appended lives on or not, as chance will
+ * have it.
  */
 final class ModelGroup {
 

@@ -69,7 +69,9 @@ class RosterDriverTest {
         assertThat(driver.next(REMOVING_2, withSilent(seen(1, 2, 3), 3), FRESH)).isInstanceOf(RosterAction.Wait.class);
     }
 
-    /** Its disk may hang: it answers, and nothing that needs it would ever be committed, not even the end of the change. */
+    /**
+     * Its disk may hang: it answers, and nothing that needs it would ever be committed, not even the end of the change.
+     */
     @Test
     void removesNoMemberWhileANeededOneLacksAnEntry() {
         GroupObservation seen = seen(1, 2, 3);

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Uses the console's views of keys in Chromium, under a subpath of a default nginx. It leaves screenshots in {@code target/console}. */
+/**
+ * Uses the console's views of keys in Chromium, under a subpath of a default nginx. It leaves screenshots in
+ * {@code target/console}.
+ */
 @Tag("system")
 @RingKvTest(servers = 1, managers = 1, shards = 2, settings = "etcd.port=0")
 final class KeyBrowserIT {

@@ -57,8 +57,8 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /**
- * Tries every RPC, operation type and command without credentials, as a user who lacks the right, and as one who has it.
- * The lists come from the product, so a new entry fails here until it has a rule.
+ * Tries every RPC, operation type and command without credentials, as a user who lacks the right, and as one who has
+ * it. The lists come from the product, so a new entry fails here until it has a rule.
  */
 final class AccessMatrixIT {
     private static final Set<ErrorCode> REFUSALS = Set.of(ErrorCode.UNAUTHENTICATED, ErrorCode.PERMISSION_DENIED);

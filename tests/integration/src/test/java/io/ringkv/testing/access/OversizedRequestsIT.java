@@ -41,7 +41,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Floods each repeated field of each RPC and operation, as the descriptors list them, in a cluster with a small heap. */
+/**
+ * Floods each repeated field of each RPC and operation, as the descriptors list them, in a cluster with a small heap.
+ */
 final class OversizedRequestsIT {
     private static final int UNKNOWN_FIELD = 2_000;
 

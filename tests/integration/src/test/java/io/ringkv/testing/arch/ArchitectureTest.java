@@ -109,7 +109,9 @@ final class ArchitectureTest {
         assertThat(cycles).isEmpty();
     }
 
-    /** The rules know these modules by their packages. An application on the module path also needs them to be distinct. */
+    /**
+     * The rules know these modules by their packages. An application on the module path also needs them to be distinct.
+     */
     @Test
     void theLibraryAndTheProtocolHoldOnlyTheirOwnPackages() {
         assertThat(packagesIn("/client/library/"))

@@ -14,8 +14,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds the groups of source files that depend on each other in a cycle. A type may name its own subtypes, as a sealed interface or a static
- * factory does.
+ * Finds the groups of source files that depend on each other in a cycle. A type may name its own subtypes, as a sealed
+ * interface or a static factory does.
  */
 final class ClassCycles {
     private ClassCycles() {}

@@ -14,8 +14,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 
 /**
- * Finds services that are declared as records, by four signs in their instance methods: they return a future, log, use the
- * files at a path that the record holds, or call a {@code void} method of one of its components.
+ * Finds services that are declared as records, by four signs in their instance methods: they return a future, log, use
+ * the files at a path that the record holds, or call a {@code void} method of one of its components.
  */
 final class RecordsAreValues extends ArchCondition<JavaClass> {
     RecordsAreValues() {

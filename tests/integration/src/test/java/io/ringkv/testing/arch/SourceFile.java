@@ -22,7 +22,9 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
-/** A Java source file with its number of code lines (no comments, imports or blank lines) and the length of its methods. */
+/**
+ * A Java source file with its number of code lines (no comments, imports or blank lines) and the length of its methods.
+ */
 record SourceFile(Path path, int lines, Map<String, Integer> linesPerMethod) {
     private static final Pattern NO_CODE = Pattern.compile("\\s*(|import .*|//.*|/\\*.*|\\*(/| .*)?)");
 

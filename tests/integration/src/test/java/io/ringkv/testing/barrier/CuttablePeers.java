@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The barrier's questions over the network, with links that can be cut: then the question vanishes, and time runs out. Counts
- * what came back, so that a test can tell that its attack was met. Thread-safe as far as the barrier is.
+ * The barrier's questions over the network, with links that can be cut: then the question vanishes, and time runs out.
+ * Counts what came back, so that a test can tell that its attack was met. Thread-safe as far as the barrier is.
  */
 final class CuttablePeers implements PeerConfirmations {
     private final PeerConfirmations network;

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * A deposed leader that does not know it answers no linearizable read with an old value.
  *
- * <p>Common to all tests: server 1 leads and goes on believing so while another server is elected and acknowledges {@code
- * x=new}. Server 1 is read all the time, with the barrier and without. The reads without it are the control: they must see
- * {@code x=old} after the new value was acknowledged, else the attack has shown nothing.
+ * <p>Common to all tests: server 1 leads and goes on believing so while another server is elected and acknowledges
+ * {@code x=new}. Server 1 is read all the time, with the barrier and without. The reads without it are the control:
+ * they must see {@code x=old} after the new value was acknowledged, else the attack has shown nothing.
  */
 @SuppressWarnings("NullAway.Init") // each test starts with the cluster it needs
 class DeposedLeaderIT {

@@ -25,9 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What {@code BlankVoterIT} shows to split a shard in bare Ratis, done to real servers by instructions:
- * the leader is cut off, the others replace it and one more voter, and the server of that one gets a new replica. The deposed
- * leader, which still counts on it, reaches it and nobody else.
+ * What {@code BlankVoterIT} shows to split a shard in bare Ratis, done to real servers by instructions: the leader is
+ * cut off, the others replace it and one more voter, and the server of that one gets a new replica. The deposed leader,
+ * which still counts on it, reaches it and nobody else.
  */
 class MovedShardIT {
     /** Nobody is deposed for being unable to confirm reads. */

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Server 1 leads, is deposed in one way or another without always noticing, is healed and leads again, many times over, and is
- * read all the time with the barrier and without. The ways are drawn by a seed; what each leads to depends on timing too.
+ * Server 1 leads, is deposed in one way or another without always noticing, is healed and leads again, many times over,
+ * and is read all the time with the barrier and without. The ways are drawn by a seed; what each leads to depends on
+ * timing too.
  */
 class RandomAttacksIT {
     private static final BarrierSettings SETTINGS = new BarrierSettings(8, 300, 600_000, 1_000, 0);

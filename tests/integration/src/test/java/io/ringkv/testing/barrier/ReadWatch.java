@@ -10,8 +10,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * Reads one key at one server, again and again, one read at a time and about 500 per second, and notes when each read began and
- * what came of it.
+ * Reads one key at one server, again and again, one read at a time and about 500 per second, and notes when each read
+ * began and what came of it.
  */
 final class ReadWatch implements AutoCloseable {
     private static final long PAUSE_NANOS = Duration.ofMillis(2).toNanos();

@@ -13,8 +13,8 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A writer who counts upwards at the current leader, and readers who go from replica to replica with what the writer and they
- * themselves have seen. Notes every answer that shows less.
+ * A writer who counts upwards at the current leader, and readers who go from replica to replica with what the writer
+ * and they themselves have seen. Notes every answer that shows less.
  */
 final class SessionPlay implements AutoCloseable {
     private static final long PAUSE_NANOS = Duration.ofMillis(1).toNanos();

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A session read sees what its client has seen, at whatever replica, or it is refused: through the frontend, under attack. The
- * control are stale reads of the same replica at the same time, which do see less.
+ * A session read sees what its client has seen, at whatever replica, or it is refused: through the frontend, under
+ * attack. The control are stale reads of the same replica at the same time, which do see less.
  */
 @SuppressWarnings("NullAway.Init") // each test starts with the cluster it needs
 class SessionReadsIT {

@@ -23,8 +23,8 @@ final class ShardRequests {
     private ShardRequests() {}
 
     /**
-     * A write in the session of a client, which it opens or finds. Every attempt with the same sequence is the same write; an
-     * earlier one is given up by it.
+     * A write in the session of a client, which it opens or finds. Every attempt with the same sequence is the same
+     * write; an earlier one is given up by it.
      */
     static Request put(long client, long sequence, String value) {
         ByteBuffer clientId = ByteBuffer.allocate(CLIENT_ID_BYTES).putLong(7).putLong(client);

@@ -44,9 +44,9 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A few servers of one shard in this JVM, numbered from 1, for attacks on their reads. Server 1 leads first. It is slow to
- * notice that it has lost its majority, as a paused process or one with a slow clock is, so that it goes on leading, as far as
- * it knows, for the whole of a test. Who else becomes leader is decided by the test.
+ * A few servers of one shard in this JVM, numbered from 1, for attacks on their reads. Server 1 leads first. It is slow
+ * to notice that it has lost its majority, as a paused process or one with a slow clock is, so that it goes on leading,
+ * as far as it knows, for the whole of a test. Who else becomes leader is decided by the test.
  *
  * <p>Raft's links are cut by {@link LinkFaults}, those of the barrier by {@link CuttablePeers}: they are different
  * connections. One thread drives.
@@ -283,7 +283,9 @@ final class ShardServers implements AutoCloseable {
         return answer.join();
     }
 
-    /** A read behind the barrier that is served, perhaps not at the first try: on a busy machine a round may be late. */
+    /**
+     * A read behind the barrier that is served, perhaps not at the first try: on a busy machine a round may be late.
+     */
     String readServed(int number, String key) {
         List<String> served = new ArrayList<>();
         await("server " + number + " serves a read", () -> {

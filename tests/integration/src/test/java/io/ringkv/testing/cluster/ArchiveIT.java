@@ -19,7 +19,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows three nodes through writes and a split, and restores a prefix, a keyspace and the cluster to the time before a mistake. */
+/**
+ * Follows three nodes through writes and a split, and restores a prefix, a keyspace and the cluster to the time before
+ * a mistake.
+ */
 final class ArchiveIT {
     private static final Duration WAIT = Duration.ofMinutes(2);
 

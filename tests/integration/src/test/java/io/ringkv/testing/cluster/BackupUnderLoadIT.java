@@ -171,7 +171,10 @@ final class BackupUnderLoadIT {
                 () -> "the load makes no progress");
     }
 
-    /** Kills one leader while some shards are paused, and one during the scan. Lets writes pass between the shards' scans. */
+    /**
+     * Kills one leader while some shards are paused, and one during the scan. Lets writes pass between the shards'
+     * scans.
+     */
     private final class KillingLeaders implements Shards {
         @Override
         public KeyspaceCalls keyspace(String name, Duration timeout) {

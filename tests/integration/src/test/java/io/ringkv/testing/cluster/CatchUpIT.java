@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** A server comes back and lacks what was written meanwhile: what the status says of it until it has caught up, and after. */
+/**
+ * A server comes back and lacks what was written meanwhile: what the status says of it until it has caught up, and
+ * after.
+ */
 final class CatchUpIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int SHARDS = 2;

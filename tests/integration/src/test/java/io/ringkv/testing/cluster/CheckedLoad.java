@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads a few keys without pause, and looks at every answer: a value that nobody wrote was damaged, one older than
- * what was acknowledged before the read began was lost.
+ * Writes and reads a few keys without pause, and looks at every answer: a value that nobody wrote was damaged, one
+ * older than what was acknowledged before the read began was lost.
  *
  * <p>One thread writes, another reads; each number is written once, and grows per key.
  */

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * One file of one server after the other is damaged, while the cluster is read and written. Each time all replicas are equal
- * again by themselves, or the server refuses to start and names the file; and no answer is ever wrong.
+ * One file of one server after the other is damaged, while the cluster is read and written. Each time all replicas are
+ * equal again by themselves, or the server refuses to start and names the file; and no answer is ever wrong.
  */
 final class CorruptionIT {
     private static final List<ServerFile> KINDS = List.of(ServerFile.values());

@@ -11,7 +11,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A counter that is incremented one by one while servers go and come back: exact in the end, and no call ever fails. */
+/**
+ * A counter that is incremented one by one while servers go and come back: exact in the end, and no call ever fails.
+ */
 final class CounterUnderFaultsIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Bytes COUNTER = Bytes.utf8("counter");

@@ -41,7 +41,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Stores are damaged on disk. No client is given anything wrong, and only the keys that no replica can read are lost. */
+/**
+ * Stores are damaged on disk. No client is given anything wrong, and only the keys that no replica can read are lost.
+ */
 final class DamagedStoreIT {
     private static final Duration WAIT = Duration.ofSeconds(60);
     private static final int KEYS = 3_000;

@@ -3,9 +3,9 @@ package io.ringkv.testing.cluster;
 import java.util.Locale;
 
 /**
- * Measures, by hand, how long a cluster of three managers and three servers in this process takes until it is ready, again
- * and again in the same JVM: the first start is cold, later ones are what the second and later tests of a run see.
- * Argument: number of rounds.
+ * Measures, by hand, how long a cluster of three managers and three servers in this process takes until it is ready,
+ * again and again in the same JVM: the first start is cold, later ones are what the second and later tests of a run
+ * see. Argument: number of rounds.
  */
 final class EmbeddedClusterMeasurements {
 

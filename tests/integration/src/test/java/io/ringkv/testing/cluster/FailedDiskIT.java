@@ -25,14 +25,16 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The disk of a server fails while it works: whatever is written or forced is an error. Guards against: a server that goes on and
- * acknowledges, one that never ends, and one that does not come back when the disk works again. Needs root.
+ * The disk of a server fails while it works: whatever is written or forced is an error. Guards against: a server that
+ * goes on and acknowledges, one that never ends, and one that does not come back when the disk works again. Needs root.
  */
 @EnabledOnOs(OS.LINUX)
 final class FailedDiskIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String MOUNT = "mount -o loop,noatime image s1";
-    /** A disk with what the failed one holds: the end of a process would free that one, the end of a server does not. */
+    /**
+     * A disk with what the failed one holds: the end of a process would free that one, the end of a server does not.
+     */
     private static final String REPLACE = "umount -l s1 && cp --sparse=always image copy && mv copy image && " + MOUNT;
 
     /** The file system takes nothing more, and loses what it has not written yet, its own log included. */

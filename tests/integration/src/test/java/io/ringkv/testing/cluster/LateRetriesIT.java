@@ -30,8 +30,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Clients that were frozen or cut off send again what they had no answer to, long after everything that only remembers for a
- * while has forgotten them. Guards against: an increment that counts twice, or a result that is another one.
+ * Clients that were frozen or cut off send again what they had no answer to, long after everything that only remembers
+ * for a while has forgotten them. Guards against: an increment that counts twice, or a result that is another one.
  */
 @Tag("soak")
 final class LateRetriesIT {
@@ -98,7 +98,9 @@ final class LateRetriesIT {
                 .build();
     }
 
-    /** Asks one server after the other, as often as it takes, until one has done it: the same request may be sent again. */
+    /**
+     * Asks one server after the other, as often as it takes, until one has done it: the same request may be sent again.
+     */
     private static Reply execute(List<ManagedChannel> servers, ExecuteRequest request) {
         List<Reply> done = new ArrayList<>();
         EmbeddedCluster.await(

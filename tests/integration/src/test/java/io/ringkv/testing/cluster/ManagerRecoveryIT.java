@@ -32,7 +32,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One cluster loses its managers twice: first with a survivor that is behind, then with none. A client stays connected. */
+/**
+ * One cluster loses its managers twice: first with a survivor that is behind, then with none. A client stays connected.
+ */
 @Tag("system")
 final class ManagerRecoveryIT {
     private static final Duration WAIT = Duration.ofSeconds(90);
@@ -155,7 +157,9 @@ final class ManagerRecoveryIT {
         assertThat(cluster.manager("m9").leadership().term()).isGreaterThan(2 * GENERATION);
     }
 
-    /** Fences the shard and prepares a replica on the server that has none, as a manager does before it adds a voter. */
+    /**
+     * Fences the shard and prepares a replica on the server that has none, as a manager does before it adds a voter.
+     */
     private static ServerProcess prepare(EmbeddedCluster cluster, ShardRecord shard) {
         ServerProcess target = servers(cluster).stream()
                 .filter(server -> !shard.voters().contains(server.id()))

@@ -22,11 +22,11 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Far more callers than a shard has places for, all at once: most are refused at first, come back as they are told, and all are
- * served.
+ * Far more callers than a shard has places for, all at once: most are refused at first, come back as they are told, and
+ * all are served.
  *
- * <p>Guards against: refusals that callers get to see although there is time, a write that is acknowledged and missing, a cluster
- * that stays closed.
+ * <p>Guards against: refusals that callers get to see although there is time, a write that is acknowledged and missing,
+ * a cluster that stays closed.
  */
 final class OverloadIT {
     private static final int CLIENTS = 8;

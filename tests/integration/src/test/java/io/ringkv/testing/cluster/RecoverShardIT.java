@@ -24,8 +24,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * A shard that lost two of its three replicas for good goes on from the third, keeps what that one had, and is never served
- * again by what is left of its former life.
+ * A shard that lost two of its three replicas for good goes on from the third, keeps what that one had, and is never
+ * served again by what is left of its former life.
  */
 final class RecoverShardIT {
     private static final Duration WAIT = Duration.ofSeconds(60);

@@ -21,8 +21,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A single node starts from files of different moments, as a {@code tar} file of a running node has them. It does not serve with writes
- * missing, and the recovery that it advises brings back all that the files have.
+ * A single node starts from files of different moments, as a {@code tar} file of a running node has them. It does not
+ * serve with writes missing, and the recovery that it advises brings back all that the files have.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RunningCopyIT {
@@ -93,7 +93,10 @@ final class RunningCopyIT {
         return file.startsWith("raft") && (name.startsWith("log_") || name.startsWith("snapshot."));
     }
 
-    /** Fills the data directory with some files of the early moment, and the other ones that are kept of the late moment. */
+    /**
+     * Fills the data directory with some files of the early moment, and the other ones that are kept of the late
+     * moment.
+     */
     private void assemble(Predicate<Path> isEarly, Predicate<Path> isKept) throws IOException {
         cluster.runningServers().forEach(cluster::kill);
         DurableFiles.deleteTree(data());

@@ -60,8 +60,8 @@ enum ServerFile {
     }
 
     /**
-     * Turns one bit, in place, where the file holds something: logs and stores are longer than their contents, and a bit that is
-     * turned in a hole proves nothing.
+     * Turns one bit, in place, where the file holds something: logs and stores are longer than their contents, and a
+     * bit that is turned in a hole proves nothing.
      */
     static void flip(Path file, SplittableRandom random) throws IOException {
         byte[] bytes = Files.readAllBytes(file);

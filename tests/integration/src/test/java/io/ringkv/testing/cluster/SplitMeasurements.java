@@ -19,8 +19,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * Measures how long each half of a shard pauses during its split. The arguments are the endpoints of a
- * cluster, and the shard.
+ * Measures how long each half of a shard pauses during its split. The arguments are the endpoints of a cluster, and the
+ * shard.
  */
 final class SplitMeasurements {
     private static final int CALLERS_PER_HALF = 4;

@@ -41,8 +41,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Invariant: whichever process is killed, a restore that is run again leaves the backup on every replica, and no staged file.
- * The clusters have separate servers, because a node would run the restore itself.
+ * Invariant: whichever process is killed, a restore that is run again leaves the backup on every replica, and no staged
+ * file. The clusters have separate servers, because a node would run the restore itself.
  */
 @Tag("soak")
 final class StagedRestoreIT {

@@ -21,7 +21,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The gate has no holes. {@link GatewayInterfacesIT} checks the HTTP routes and metrics, which need a running server. */
+/**
+ * The gate has no holes. {@link GatewayInterfacesIT} checks the HTTP routes and metrics, which need a running server.
+ */
 final class CompletenessTest {
     @Test
     void everyLevelBelowTheHighestHasTheFixturesOfARelease() throws IOException {

@@ -25,8 +25,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Describes the gRPC methods and JSON routes of an etcd port as sorted lines. The baselines quote the requests, so add new
- * ones and leave the others unchanged.
+ * Describes the gRPC methods and JSON routes of an etcd port as sorted lines. The baselines quote the requests, so add
+ * new ones and leave the others unchanged.
  */
 final class EtcdInterfaces {
     /** Each line has a service and its methods. */

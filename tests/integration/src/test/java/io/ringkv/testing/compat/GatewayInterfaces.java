@@ -24,8 +24,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Describes the HTTP, JSON lines, Redis and etcd ports and the metrics of an embedded cluster as sorted lines. The baselines
- * quote the requests, so add new ones and leave the others unchanged.
+ * Describes the HTTP, JSON lines, Redis and etcd ports and the metrics of an embedded cluster as sorted lines. The
+ * baselines quote the requests, so add new ones and leave the others unchanged.
  */
 final class GatewayInterfaces implements AutoCloseable {
     static final String HTTP = """

@@ -13,8 +13,8 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * Leaves the stores of a stopped server as a crash after the first step of a merge would. A kill could not hit that moment
- * reliably, so this runs the release's own merger.
+ * Leaves the stores of a stopped server as a crash after the first step of a merge would. A kill could not hit that
+ * moment reliably, so this runs the release's own merger.
  */
 final class InterruptedMerge {
     /** Makes a step end after 1 MiB, well before the end of a shard of {@link NodeData}. */

@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 /** Runs commands against an embedded cluster and lists their exit codes and the path and type of each JSON field. */
 final class JsonFields {
     /**
-     * Run in this order, with {@code -o json} unless they name a format. The baselines quote these lines, so add new ones
-     * and leave the others unchanged. The output of the previous command is in {@code DIR/previous}.
+     * Run in this order, with {@code -o json} unless they name a format. The baselines quote these lines, so add new
+     * ones and leave the others unchanged. The output of the previous command is in {@code DIR/previous}.
      */
     static final String COMMANDS = """
             wait --for balanced --timeout 2m

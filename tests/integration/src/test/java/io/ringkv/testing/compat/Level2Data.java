@@ -86,7 +86,9 @@ final class Level2Data {
         return lines.stream().sorted().toList();
     }
 
-    /** Prepares two transactions on shard 2, commits one of them at its home, shard 1, and kills the processes at once. */
+    /**
+     * Prepares two transactions on shard 2, commits one of them at its home, shard 1, and kills the processes at once.
+     */
     static void killDuringTransactions(BlockingRingKvClient client, List<ProcessHandle> processes) {
         List<String> committed = List.copyOf(StoredData.keyOnEachShard(client, COMMITTED));
         String undecided =

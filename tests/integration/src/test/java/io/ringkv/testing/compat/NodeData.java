@@ -71,7 +71,10 @@ record NodeData(RingKvClient client, String etcd, String redis) {
         }
     }
 
-    /** A transaction that is uploaded in parts, a deletion that needs a sweep, the pin of a reader, an alarm, and a user of the keyspace with a right on a range. */
+    /**
+     * A transaction that is uploaded in parts, a deletion that needs a sweep, the pin of a reader, an alarm, and a user
+     * of the keyspace with a right on a range.
+     */
     private void writeLevel4(int round) {
         post(
                 "kv/txn",

@@ -40,7 +40,9 @@ public final class PortRequests {
         return HTTP.sendAsync(builder.build(), reply).join();
     }
 
-    /** Sends commands that are separated by semicolons. Returns the replies on one line, without the wording of errors. */
+    /**
+     * Sends commands that are separated by semicolons. Returns the replies on one line, without the wording of errors.
+     */
     public static String redis(String address, String commands) throws IOException {
         return exchange(address, commands.replace("; ", "\r\n") + "\r\nQUIT\r\n")
                 .replaceAll("(?m)^(-\\w+) .*", "$1")

@@ -85,7 +85,10 @@ final class PublicApiTest {
         return found;
     }
 
-    /** japicmp takes such an element of an annotation for an abstract method, but no use of the annotation has to change. */
+    /**
+     * japicmp takes such an element of an annotation for an abstract method, but no use of the annotation has to
+     * change.
+     */
     private static boolean isNewElementWithDefault(JApiMethod method) {
         return method.getOldMethod().isEmpty()
                 && method.getNewMethod().orElseThrow().getMethodInfo2().getAttribute("AnnotationDefault") != null;
@@ -105,7 +108,10 @@ final class PublicApiTest {
                 .forEach(change -> found.add(name + ": " + change.getType()));
     }
 
-    /** Leaves out the classes that are the same in the other jar, since japicmp needs minutes for all. They stay on its class path. */
+    /**
+     * Leaves out the classes that are the same in the other jar, since japicmp needs minutes for all. They stay on its
+     * class path.
+     */
     private static JApiCmpArchive changedClasses(Path jar, Path other, Path result) throws IOException {
         List<ClassFile> changed = new ArrayList<>();
         try (ZipFile own = new ZipFile(jar.toFile());

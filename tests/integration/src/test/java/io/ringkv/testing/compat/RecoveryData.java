@@ -16,8 +16,8 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * The content of the fixtures {@code recovery} and {@code archive}, which need feature level 5: keys that change between the points of an
- * archive, under a pinned snapshot, and by a deletion that can be undone.
+ * The content of the fixtures {@code recovery} and {@code archive}, which need feature level 5: keys that change
+ * between the points of an archive, under a pinned snapshot, and by a deletion that can be undone.
  *
  * @param etcd the address of a server's etcd port
  */

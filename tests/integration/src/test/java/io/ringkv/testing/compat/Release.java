@@ -78,7 +78,9 @@ record Release(Path directory) {
         return Files.exists(directory.resolve("nodes.zip"));
     }
 
-    /** Whether its nodes have {@link TenantData} and their backup builds on {@code nodes-base}, as from release 0.4 on. */
+    /**
+     * Whether its nodes have {@link TenantData} and their backup builds on {@code nodes-base}, as from release 0.4 on.
+     */
     boolean hasTenant() {
         return Files.exists(directory.resolve("nodes-tenant.txt"));
     }

@@ -21,8 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Upgrades three nodes of the latest release one at a time, and takes one back, while the lab checks a mixed workload, in which no call may
- * fail, transactions, and a keyspace through the etcd port. A continuous backup that the old release has begun goes on without a new copy.
+ * Upgrades three nodes of the latest release one at a time, and takes one back, while the lab checks a mixed workload,
+ * in which no call may fail, transactions, and a keyspace through the etcd port. A continuous backup that the old
+ * release has begun goes on without a new copy.
  */
 @Tag("system")
 @Tag("exclusive")

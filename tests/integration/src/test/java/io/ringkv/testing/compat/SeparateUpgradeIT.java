@@ -25,8 +25,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Upgrades separate servers and managers of each release, one process at a time, while the lab checks a mixed workload, in which no call
- * may fail, and transactions if the release has them.
+ * Upgrades separate servers and managers of each release, one process at a time, while the lab checks a mixed workload,
+ * in which no call may fail, and transactions if the release has them.
  */
 @Tag("system")
 @Tag("exclusive")
@@ -199,8 +199,8 @@ final class SeparateUpgradeIT extends UpgradeSteps {
     }
 
     /**
-     * Adds a server until it has loaded a snapshot, and removes it again. A shard with two voters copies its snapshots, so
-     * {@link #receivesASnapshot} does not cover linked ones.
+     * Adds a server until it has loaded a snapshot, and removes it again. A shard with two voters copies its snapshots,
+     * so {@link #receivesASnapshot} does not cover linked ones.
      */
     private void receivesALinkedSnapshot(String server, Path distribution) throws Exception {
         EmbeddedCluster.await(PATIENCE, cluster::allNewestSnapshotsAreLinked, () -> "linked snapshots in " + root);

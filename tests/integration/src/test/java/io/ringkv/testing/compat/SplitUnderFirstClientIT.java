@@ -15,7 +15,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The lab of the first release checks its own client while shards split. The counter workload leaves writes in doubt. */
+/**
+ * The lab of the first release checks its own client while shards split. The counter workload leaves writes in doubt.
+ */
 @Tag("soak")
 final class SplitUnderFirstClientIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -203,7 +203,10 @@ final class StoredData {
         client.admin().change(change.build(), TIMEOUT).join();
     }
 
-    /** Whether a member whose name has this prefix could replay a log from its start, and so needs no snapshot. A node's manager does not count. */
+    /**
+     * Whether a member whose name has this prefix could replay a log from its start, and so needs no snapshot. A node's
+     * manager does not count.
+     */
     static boolean hasFirstLogSegment(File directory, String prefix) {
         // Unlike Files.walk, listFiles tolerates files that a running process deletes.
         for (File file : Objects.requireNonNullElse(directory.listFiles(), new File[0])) {

@@ -30,7 +30,10 @@ import org.mapdb.Store;
 import org.mapdb.StoreDirect;
 import org.mapdb.volume.RandomAccessFileVol;
 
-/** Reads the recorded tables with MapDB alone, as docs/internals/formats.md describes them, and compares that with what a server reads. */
+/**
+ * Reads the recorded tables with MapDB alone, as docs/internals/formats.md describes them, and compares that with what
+ * a server reads.
+ */
 class TableFormatsTest {
     @TempDir
     private Path directory;

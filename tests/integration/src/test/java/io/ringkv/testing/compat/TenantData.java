@@ -14,8 +14,8 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * The keyspace {@code tenant} of the fixture {@code nodes}, which needs feature level 4. It is protected, and has limits, a
- * value of almost 10 MiB, leases with owners, and a raised alarm.
+ * The keyspace {@code tenant} of the fixture {@code nodes}, which needs feature level 4. It is protected, and has
+ * limits, a value of almost 10 MiB, leases with owners, and a raised alarm.
  *
  * @param etcd the address of the keyspace's port
  */

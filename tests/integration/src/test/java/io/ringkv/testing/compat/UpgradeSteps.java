@@ -106,7 +106,9 @@ abstract class UpgradeSteps {
         return load;
     }
 
-    /** Repeats {@code cluster upgrade}, which fails in other ways while the managers elect a leader. Returns its output. */
+    /**
+     * Repeats {@code cluster upgrade}, which fails in other ways while the managers elect a leader. Returns its output.
+     */
     String awaitUpgrade(String regex) {
         Pattern expected = Pattern.compile(regex);
         String[] output = {""};
@@ -121,7 +123,9 @@ abstract class UpgradeSteps {
         return output[0];
     }
 
-    /** Only a leader of the new release has a level to refuse, so the old manager has to step down if it was elected. */
+    /**
+     * Only a leader of the new release has a level to refuse, so the old manager has to step down if it was elected.
+     */
     void awaitRefusal(String regex, String oldManager, Path old) throws Exception {
         String oldLeader = "already at the highest";
         while (awaitUpgrade(regex + "|" + oldLeader).contains(oldLeader)) {

@@ -50,7 +50,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Progress on a healthy, busy cluster. It is measured in attempts and in shard state, which a slow machine does not change. */
+/**
+ * Progress on a healthy, busy cluster. It is measured in attempts and in shard state, which a slow machine does not
+ * change.
+ */
 @RingKvTest(servers = 1, managers = 1, shards = 3)
 class ContentionIT {
     private static final WriteOptions PATIENT = new WriteOptions(Await.DEADLINE);

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the commands of the README and the tutorial with the Debian package, on free ports. Each command must succeed and
- * print the lines that the page shows, in that order.
+ * Runs the commands of the README and the tutorial with the Debian package, on free ports. Each command must succeed
+ * and print the lines that the page shows, in that order.
  */
 @Tag("system")
 @Tag("exclusive")

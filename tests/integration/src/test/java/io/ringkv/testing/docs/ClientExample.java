@@ -27,7 +27,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** The examples of docs/guide/client.md and README.md. {@link ClientGuideTest} compares each region with those pages. */
+/**
+ * The examples of docs/guide/client.md and README.md. {@link ClientGuideTest} compares each region with those pages.
+ */
 final class ClientExample {
 
     private final BlockingRingKvClient client;

@@ -15,7 +15,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** An example application with a unique index, a queue, pages newest first and a consistent report. docs/guide/modelling.md explains it. */
+/**
+ * An example application with a unique index, a queue, pages newest first and a consistent report.
+ * docs/guide/modelling.md explains it.
+ */
 public final class OrderStore {
     /** Each lane of the queue has its own hash tag, so that workers on different lanes never conflict. */
     public static final int LANES = 16;

@@ -12,7 +12,9 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** A {@link BadNeighbour} for a write, a renewal and a call to the managers. {@link AllBadNeighboursIT} has the rest. */
+/**
+ * A {@link BadNeighbour} for a write, a renewal and a call to the managers. {@link AllBadNeighboursIT} has the rest.
+ */
 final class BadNeighbourIT {
     /** One test for each call, on one node. */
     static Stream<DynamicTest> floods(List<String> calls) {

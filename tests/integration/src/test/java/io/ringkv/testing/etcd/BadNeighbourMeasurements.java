@@ -17,7 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Prints the table of the {@link BadNeighbour} on three node processes. {@code -Dringkv.calls='Lease.*'} chooses some
- * calls, {@code -Dringkv.flood-seconds} shortens the floods, and {@code -Dringkv.fair-shares=off} shows what the slowing achieves.
+ * calls, {@code -Dringkv.flood-seconds} shortens the floods, and {@code -Dringkv.fair-shares=off} shows what the
+ * slowing achieves.
  */
 final class BadNeighbourMeasurements {
     private static final int BASE_PORT = 19_500;

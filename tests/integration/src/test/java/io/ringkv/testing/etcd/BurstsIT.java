@@ -26,7 +26,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Sixty clients move more data at once than the memory of the ports holds, or a thousand connect. Each waits its turn, and none is refused. */
+/**
+ * Sixty clients move more data at once than the memory of the ports holds, or a thousand connect. Each waits its turn,
+ * and none is refused.
+ */
 final class BurstsIT {
     private static final int CLIENTS = 60;
     private static final String VALUE = "x".repeat(400_000);

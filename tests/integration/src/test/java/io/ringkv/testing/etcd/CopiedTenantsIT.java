@@ -19,7 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A name passes from one customer to the next. In each cluster, only the certificates of the keys' owner are accepted. */
+/**
+ * A name passes from one customer to the next. In each cluster, only the certificates of the keys' owner are accepted.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class CopiedTenantsIT {
     private static final EmbeddedClusterOptions NODE =

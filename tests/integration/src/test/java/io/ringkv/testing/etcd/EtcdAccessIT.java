@@ -69,7 +69,9 @@ final class EtcdAccessIT {
                 () -> "the rules");
     }
 
-    /** Adds a user with all native keys, and the prefix {@code own/} in the keyspace {@code orders}. Returns its token. */
+    /**
+     * Adds a user with all native keys, and the prefix {@code own/} in the keyspace {@code orders}. Returns its token.
+     */
     private static String addUser(String name) {
         Credentials credentials = cluster.addUser(name, "");
         change("role grant " + name + " readwrite own/ --keyspace orders");

@@ -87,8 +87,8 @@ final class EtcdFieldsIT {
             EtcdPortIT.class);
 
     /**
-     * A route, a request, and a pattern that the reply would not contain if a field were ignored. {@code <text>} stands for its
-     * Base64. The refusal of a whole method covers its fields.
+     * A route, a request, and a pattern that the reply would not contain if a field were ignored. {@code <text>} stands
+     * for its Base64. The refusal of a whole method covers its fields.
      */
     private static final String STEPS = """
             lease/grant {TTL:900,ID:7} ID:7,TTL:900

@@ -36,7 +36,10 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Damaged and stalled gRPC and JSON calls. After each, {@link SimulatedPort} checks that it has hit no bug and holds no memory. */
+/**
+ * Damaged and stalled gRPC and JSON calls. After each, {@link SimulatedPort} checks that it has hit no bug and holds no
+ * memory.
+ */
 @RingKvTest(servers = 1, managers = 1, shards = 1)
 final class EtcdFramingIT {
     private static final int DATA = 0;
@@ -130,7 +133,9 @@ final class EtcdFramingIT {
         }
     }
 
-    /** Most rounds change single bytes, because a change of length hides all that follows from the parsers of messages. */
+    /**
+     * Most rounds change single bytes, because a change of length hides all that follows from the parsers of messages.
+     */
     private static byte[] damaged(byte[] bytes, SplittableRandom random) {
         if (random.nextInt(3) == 0) {
             return DamagedBytes.of(bytes, random);

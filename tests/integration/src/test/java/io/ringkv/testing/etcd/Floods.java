@@ -28,7 +28,8 @@ import java.util.stream.Stream;
 
 /**
  * What a bad neighbour sends for each call of etcd's API. The requests are in protobuf's text format, where {@code #}
- * counts up and {@code @} is the keyspace. {@link BadNeighbour} creates the keys, leases, users and roles that they name.
+ * counts up and {@code @} is the keyspace. {@link BadNeighbour} creates the keys, leases, users and roles that they
+ * name.
  */
 final class Floods {
     private static final String ALL = "key: 'k/' range_end: 'k0'";

@@ -43,8 +43,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * A restore brings back each field of a keyspace's stored record. The fields come from the record's descriptor, so a new one fails here
- * until a sample has it and a restore returns it, or {@link #NOT_COMPARED} says why it need not.
+ * A restore brings back each field of a keyspace's stored record. The fields come from the record's descriptor, so a
+ * new one fails here until a sample has it and a restore returns it, or {@link #NOT_COMPARED} says why it need not.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class KeyspaceStateIT {

@@ -40,7 +40,10 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Moves a real kube-apiserver behind a TCP proxy from three etcd members into RingKV, while a client writes and another watches. */
+/**
+ * Moves a real kube-apiserver behind a TCP proxy from three etcd members into RingKV, while a client writes and another
+ * watches.
+ */
 @Tag("soak")
 @EnabledOnOs(OS.LINUX)
 final class KubernetesMoveIT {

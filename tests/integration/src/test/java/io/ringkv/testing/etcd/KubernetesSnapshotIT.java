@@ -68,7 +68,9 @@ final class KubernetesSnapshotIT {
         }
     }
 
-    /** Runs an API server on a store, compares its objects unless none are expected, changes some, and returns them all. */
+    /**
+     * Runs an API server on a store, compares its objects unless none are expected, changes some, and returns them all.
+     */
     private String serve(String store, String expected, String name) {
         int port = ClusterPorts.freeBase("127.0.0.1");
         String kubectl = "--kubeconfig /dev/null --cache-dir DIR/cache --server https://127.0.0.1:" + port

@@ -23,7 +23,10 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Whatever is delayed, fails or is compacted, a lock has one holder at a time, every waiter gets its turn, and no key is left behind. */
+/**
+ * Whatever is delayed, fails or is compacted, a lock has one holder at a time, every waiter gets its turn, and no key
+ * is left behind.
+ */
 @RingKvTest(servers = 1, managers = 1, shards = 1)
 final class LockRacesIT {
     private static final class Contender {

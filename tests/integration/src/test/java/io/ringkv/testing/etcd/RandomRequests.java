@@ -150,8 +150,8 @@ final class RandomRequests {
     }
 
     /**
-     * etcd does not notice that a put overlaps a delete without an end, or one in a later nested transaction. RingKV refuses
-     * both, so a branch has no such deletes.
+     * etcd does not notice that a put overlaps a delete without an end, or one in a later nested transaction. RingKV
+     * refuses both, so a branch has no such deletes.
      */
     private List<RequestOp> branch(int maxLength, int depth, boolean mayDelete) {
         List<RequestOp> branch = new ArrayList<>();

@@ -294,7 +294,10 @@ final class RangeMeasurements {
         }
     }
 
-    /** The example application as a user without the role admin, on nodes with 2 GiB of memory, 24 shards and a keyspace, across a restart. */
+    /**
+     * The example application as a user without the role admin, on nodes with 2 GiB of memory, 24 shards and a
+     * keyspace, across a restart.
+     */
     @Test
     void largeCluster() throws IOException {
         ProcessCpu cpu = startNodes(24);

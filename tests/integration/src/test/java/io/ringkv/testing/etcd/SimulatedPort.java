@@ -56,8 +56,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An etcd port that runs on the test's thread in virtual time, in front of a real shard. Its requests to the shard wait until the test
- * applies or fails them, and their replies until the test delivers them, so that a seed decides every race.
+ * An etcd port that runs on the test's thread in virtual time, in front of a real shard. Its requests to the shard wait
+ * until the test applies or fails them, and their replies until the test delivers them, so that a seed decides every
+ * race.
  */
 final class SimulatedPort implements AutoCloseable {
     static final long SEED = Long.getLong("ringkv.seed", 1);

@@ -22,7 +22,10 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Whatever is delayed, fails or is compacted, each watch gets each of its changes once and in order, or learns that they are gone. */
+/**
+ * Whatever is delayed, fails or is compacted, each watch gets each of its changes once and in order, or learns that
+ * they are gone.
+ */
 @RingKvTest(servers = 1, managers = 1, shards = 1)
 final class WatchRacesIT {
     private static final int KEYS = 6;

@@ -51,12 +51,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Whatever message a port of a server or manager gets, it answers, or refuses with a code that means something; nobody else
- * notices. Every unary method of every service is called at every port, offered there or not, and now and then one that answers
- * with a stream.
+ * Whatever message a port of a server or manager gets, it answers, or refuses with a code that means something; nobody
+ * else notices. Every unary method of every service is called at every port, offered there or not, and now and then one
+ * that answers with a stream.
  *
- * <p>At the Raft ports those of Ratis are called instead, with messages that may be damaged besides. Ratis answers them as it
- * likes, or not at all; what counts is that the process lives on. The etcd port gets the methods of etcd, also with damaged messages.
+ * <p>At the Raft ports those of Ratis are called instead, with messages that may be damaged besides. Ratis answers them
+ * as it likes, or not at all; what counts is that the process lives on. The etcd port gets the methods of etcd, also
+ * with damaged messages.
  */
 final class PortsFuzzIT {
     private static final int ROUNDS = 60;

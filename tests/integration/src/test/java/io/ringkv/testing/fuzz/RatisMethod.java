@@ -11,7 +11,8 @@ import org.apache.ratis.proto.RaftProtos;
 import org.apache.ratis.proto.grpc.GrpcProtos;
 
 /**
- * A method that Ratis offers at the Raft port, described in our Protobuf: Ratis has a copy of its own under other names.
+ * A method that Ratis offers at the Raft port, described in our Protobuf: Ratis has a copy of its own under other
+ * names.
  *
  * @param name its full name
  * @param input what it is sent

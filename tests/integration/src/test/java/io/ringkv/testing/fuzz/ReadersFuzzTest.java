@@ -58,8 +58,8 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /**
- * Whatever bytes a reader meets, it gives a value or the failure it is meant to give; never another exception, and never more
- * memory than a limit allows. A run has a seed of its own, which a failure names.
+ * Whatever bytes a reader meets, it gives a value or the failure it is meant to give; never another exception, and
+ * never more memory than a limit allows. A run has a seed of its own, which a failure names.
  *
  * <p>What is not here is next to what it fuzzes: frames, operations, log entries, ledger, snapshots, stores, histories,
  * the files of a Raft group, and what commands read.

@@ -6,7 +6,10 @@ import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Makes Lua scripts from a grammar in which {@code $n} stands for a number, {@code $s} for a string and {@code $v} for any value. */
+/**
+ * Makes Lua scripts from a grammar in which {@code $n} stands for a number, {@code $s} for a string and {@code $v} for
+ * any value.
+ */
 final class RandomScripts {
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$([a-z])");
 

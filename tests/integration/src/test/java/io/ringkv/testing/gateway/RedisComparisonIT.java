@@ -30,8 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.Jedis;
 
 /**
- * Sends the same commands to RingKV and to {@code redis-server}, and compares the replies. What it leaves out is listed under
- * "Differences from Redis" in docs/reference/redis.md.
+ * Sends the same commands to RingKV and to {@code redis-server}, and compares the replies. What it leaves out is listed
+ * under "Differences from Redis" in docs/reference/redis.md.
  */
 @Tag("system")
 @RingKvTest(
@@ -40,7 +40,7 @@ import redis.clients.jedis.Jedis;
         shards = 3,
         settings = {"resp.port=0", "resp.databases=0=zero/,1=one/"})
 final class RedisComparisonIT {
-    /** The choices for each placeholder.  */
+    /** The choices for each placeholder. */
     private static final Map<String, List<String>> WORDS = Map.of(
             "k", List.of("a", "b", "c", "ab", "key:é"),
             "v", List.of("", "0", "7", "-12", "1.5", "text", "é\r\n", " 1"),

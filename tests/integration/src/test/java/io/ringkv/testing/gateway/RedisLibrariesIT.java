@@ -22,7 +22,9 @@ import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 
-/** Libraries that build locks, caches and rate limits on Redis. Their counts must be exact with 32 concurrent clients. */
+/**
+ * Libraries that build locks, caches and rate limits on Redis. Their counts must be exact with 32 concurrent clients.
+ */
 @Tag("system")
 @RingKvTest(
         servers = 3,

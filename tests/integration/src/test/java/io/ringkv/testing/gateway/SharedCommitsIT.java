@@ -47,7 +47,10 @@ import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Protocol;
 
-/** The invariants of {@link SharedCommits}. Each test holds the first caller of a contended key until the others have arrived. */
+/**
+ * The invariants of {@link SharedCommits}. Each test holds the first caller of a contended key until the others have
+ * arrived.
+ */
 @RingKvTest(
         servers = 1,
         managers = 1,

@@ -35,8 +35,8 @@ import redis.clients.jedis.Jedis;
 @RingKvTest(servers = 1, managers = 1, shards = 3, settings = "resp.port=0")
 final class TransactionCasesIT {
     /**
-     * The steps that prepare the keys, the transaction, its error, and then the keys a and b. A star marks a key that has a TTL.
-     * Redis runs the commands that follow an error, and has neither conditions nor leases.
+     * The steps that prepare the keys, the transaction, its error, and then the keys a and b. A star marks a key that
+     * has a TTL. Redis runs the commands that follow an error, and has neither conditions nor leases.
      */
     private static final String CASES = """
             put a 1                    | incr a 2, incr b -2          | OK               | 3 -2

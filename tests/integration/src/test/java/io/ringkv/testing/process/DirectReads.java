@@ -28,9 +28,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Reads a counter at one server alone, as fast as it answers, with several reads under way: while the server is frozen they
- * wait in its socket, so that it finds them there, the newest hardly older than its awakening. Each reply is held against what
- * was acknowledged before its read began.
+ * Reads a counter at one server alone, as fast as it answers, with several reads under way: while the server is frozen
+ * they wait in its socket, so that it finds them there, the newest hardly older than its awakening. Each reply is held
+ * against what was acknowledged before its read began.
  */
 final class DirectReads implements AutoCloseable {
     private static final int UNDER_WAY = 16;

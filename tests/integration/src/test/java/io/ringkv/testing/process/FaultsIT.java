@@ -37,10 +37,11 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What clients see of faults of real processes: nothing but time. One cluster serves all these tests; each leaves it whole.
+ * What clients see of faults of real processes: nothing but time. One cluster serves all these tests; each leaves it
+ * whole.
  *
- * <p>Guards against: a call that fails although its timeout was not over; a write that was acknowledged and is lost, or done
- * twice; a read that misses what was acknowledged before it began.
+ * <p>Guards against: a call that fails although its timeout was not over; a write that was acknowledged and is lost, or
+ * done twice; a read that misses what was acknowledged before it began.
  */
 @Tag("system")
 @Tag("exclusive")

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Asks a real JVM for the flags that result from the launcher's options and the user's. It exits before the command runs. */
+/**
+ * Asks a real JVM for the flags that result from the launcher's options and the user's. It exits before the command
+ * runs.
+ */
 @Tag("system")
 final class JvmOptionsIT {
     private static final List<String> VARIABLES =

@@ -26,8 +26,8 @@ final class KilledImport {
     }
 
     /**
-     * Feeds the file to an import, kills everything once some of it is reported as acknowledged and before all of it was fed,
-     * and waits until the import has given up.
+     * Feeds the file to an import, kills everything once some of it is reported as acknowledged and before all of it
+     * was fed, and waits until the import has given up.
      *
      * @return how many records from the beginning are acknowledged, by the import's own word
      */

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Guards against this failure: the leader keeps what it sends in its heap and exits, so the shard loses its majority. */
+/**
+ * Guards against this failure: the leader keeps what it sends in its heap and exits, so the shard loses its majority.
+ */
 @Tag("soak")
 @EnabledOnOs(OS.LINUX)
 final class LargeShardIT {

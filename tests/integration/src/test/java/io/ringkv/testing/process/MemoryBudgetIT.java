@@ -62,7 +62,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients ask a node with a small heap for many times its memory, on all ports at once. It refuses them, and lives on. */
+/**
+ * Clients ask a node with a small heap for many times its memory, on all ports at once. It refuses them, and lives on.
+ */
 @Tag("system")
 final class MemoryBudgetIT {
     private static final String HOST = "127.0.0.1";
@@ -239,7 +241,10 @@ final class MemoryBudgetIT {
         return untilRefused("etcd watches", "too many requests", 1, () -> createWatches(stub, 100));
     }
 
-    /** Reads while it writes. gRPC reports the end of a stream only after its replies, so a blocking write could wait forever. */
+    /**
+     * Reads while it writes. gRPC reports the end of a stream only after its replies, so a blocking write could wait
+     * forever.
+     */
     private static Future<?> createWatches(WatchGrpc.WatchStub stub, int count) {
         CompletableFuture<WatchResponse> last = new CompletableFuture<>();
         StreamObserver<WatchRequest> requests = stub.watch(new StreamObserver<>() {

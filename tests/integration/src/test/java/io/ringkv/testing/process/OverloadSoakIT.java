@@ -13,7 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A minute of 64 times the callers that servers with a small heap can serve: they live, and refuse what they cannot do. */
+/**
+ * A minute of 64 times the callers that servers with a small heap can serve: they live, and refuse what they cannot do.
+ */
 @Tag("soak")
 final class OverloadSoakIT {
     private static final Pattern FAILURE = Pattern.compile("problem: (?!throughput).*");

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Load on one shard: a counter that is incremented one by one, and writers that each overwrite keys of their own. No call may
- * fail, and in the end everything must be as it was acknowledged.
+ * Load on one shard: a counter that is incremented one by one, and writers that each overwrite keys of their own. No
+ * call may fail, and in the end everything must be as it was acknowledged.
  */
 final class ShardLoad implements AutoCloseable {
     private static final int WRITERS = 3;

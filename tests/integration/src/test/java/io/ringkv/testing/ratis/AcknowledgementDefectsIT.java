@@ -219,7 +219,9 @@ class AcknowledgementDefectsIT {
         assertThat(b.hasWritten("on one disk")).isFalse();
     }
 
-    /** Entries 1 to 3 of term 1 are on disk. The leader of term 2 replaces them while the writer is busy with entry 4. */
+    /**
+     * Entries 1 to 3 of term 1 are on disk. The leader of term 2 replaces them while the writer is busy with entry 4.
+     */
     private static void replaceEntriesWhileTheDiskStalls(ScriptedMember b) throws IOException {
         Peer a = b.peer("a", 1);
         a.replicate(null, FIRST, OLD_1, OLD_2, OLD_3);

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Bare Ratis 3.3.0 relies on files that it has not fsynced. A test cannot cut the power, so it records the fsyncs with the
- * JDK's Flight Recorder.
+ * Bare Ratis 3.3.0 relies on files that it has not fsynced. A test cannot cut the power, so it records the fsyncs with
+ * the JDK's Flight Recorder.
  */
 class MissingFsyncsIT {
     private static final LogEntryProto FIRST = configuration(1, 0, "abc");

@@ -9,8 +9,8 @@ import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine without state, with which a test pauses Ratis' log writer. The writer waits for its state machine before
- * each fsync and at the end of each truncation. Thread-safe.
+ * A state machine without state, with which a test pauses Ratis' log writer. The writer waits for its state machine
+ * before each fsync and at the end of each truncation. Thread-safe.
  */
 final class PausingStateMachine extends BaseStateMachine {
     private final @Nullable SnapshotInfo snapshot;

@@ -79,8 +79,8 @@ public final class RatisCluster implements AutoCloseable {
         }
 
         /**
-         * Once it leads, this server does not notice within any test that it has lost its majority. (It is also slow
-         * to stand for election again.)
+         * Once it leads, this server does not notice within any test that it has lost its majority. (It is also slow to
+         * stand for election again.)
          */
         public Builder keepsLeading(int server) {
             return properties(

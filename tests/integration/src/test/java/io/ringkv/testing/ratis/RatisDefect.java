@@ -9,8 +9,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
- * Marks a test that passes while bare Ratis has a defect of docs/internals/ratis.md. However the test fails, its message
- * names the workaround that a fix in Ratis makes unnecessary.
+ * Marks a test that passes while bare Ratis has a defect of docs/internals/ratis.md. However the test fails, its
+ * message names the workaround that a fix in Ratis makes unnecessary.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)

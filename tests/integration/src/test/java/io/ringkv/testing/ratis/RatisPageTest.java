@@ -18,7 +18,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the list of Ratis' defects in docs/internals/ratis.md against the tests that are marked {@link RatisDefect}. */
+/**
+ * Checks the list of Ratis' defects in docs/internals/ratis.md against the tests that are marked {@link RatisDefect}.
+ */
 final class RatisPageTest {
     private static final String PACKAGE = RatisPageTest.class.getPackageName();
     private static final Pattern ITEM = Pattern.compile("(?m)^(?:### |\\| )(\\d+)(?:\\.| \\|) ");

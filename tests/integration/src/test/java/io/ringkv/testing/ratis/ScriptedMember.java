@@ -44,9 +44,9 @@ import org.apache.ratis.util.ProtoUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The member {@code b} of a group, on a bare Ratis server without a network. The test plays all other members: it passes
- * their requests to Ratis on its own thread, and answers those of {@code b} through the {@link ScriptedTransport}. No
- * timeout of Ratis expires during a test, so only the test decides the order of events.
+ * The member {@code b} of a group, on a bare Ratis server without a network. The test plays all other members: it
+ * passes their requests to Ratis on its own thread, and answers those of {@code b} through the
+ * {@link ScriptedTransport}. No timeout of Ratis expires during a test, so only the test decides the order of events.
  *
  * <p>Members are named by one letter, and {@code "abc"} stands for the voters {@code a}, {@code b} and {@code c}.
  */
@@ -207,7 +207,9 @@ final class ScriptedMember implements AutoCloseable {
         return ((RaftServerAsynchronousProtocol) division).appendEntriesAsync(request.build());
     }
 
-    /** Makes the member the successor of its leader. These followers acknowledge its first entry, so that it is ready. */
+    /**
+     * Makes the member the successor of its leader. These followers acknowledge its first entry, so that it is ready.
+     */
     void succeed(Peer leader, String... followers) throws IOException {
         long firstIndex = log().getNextIndex();
         leader.transferLeadership();

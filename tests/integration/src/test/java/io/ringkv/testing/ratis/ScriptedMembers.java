@@ -47,7 +47,9 @@ final class ScriptedMembers implements AutoCloseable {
         return add(new ScriptedMember(RaftGroupId.randomId(), voters, properties, null));
     }
 
-    /** Copies the {@linkplain ScriptedMember#files files} of an idle member, and returns the directory of the copies. */
+    /**
+     * Copies the {@linkplain ScriptedMember#files files} of an idle member, and returns the directory of the copies.
+     */
     Path copyFiles(ScriptedMember member) throws IOException {
         // Ratis registers metrics by group and member, so each copy is another group.
         Path copy = Files.createDirectories(newStorageDirectory()

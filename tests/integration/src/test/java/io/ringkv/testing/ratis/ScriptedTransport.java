@@ -40,8 +40,8 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 
 /**
- * The transport of a {@link ScriptedMember}. It opens no socket: the member's append requests wait until the test answers
- * them. Every vote is granted at once, and no pre-vote is answered. Thread-safe.
+ * The transport of a {@link ScriptedMember}. It opens no socket: the member's append requests wait until the test
+ * answers them. Every vote is granted at once, and no pre-vote is answered. Thread-safe.
  */
 final class ScriptedTransport implements ServerFactory, RaftServerRpc {
     /** Ratis creates this by its name, and gets the transport from the parameters of the server. */

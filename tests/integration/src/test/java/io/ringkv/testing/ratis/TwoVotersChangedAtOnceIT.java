@@ -21,10 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
  * has been fixed and the rule may be reconsidered; if the second fails, the rule no longer protects.
  *
  * <p>The cause: every new leader begins its term with the configuration it goes by, and Ratis writes that entry
- * <em>without the previous voters</em> even if the configuration is a joint one ({@code LeaderStateImpl.StartupLogEntry}
- * takes {@code getConf()} alone). So a leader that has appended a joint entry, has committed it nowhere, and is elected
- * again, goes by the new voters, while servers that never saw the joint entry go by the old ones. If the two sets
- * differ in two voters, each has a majority that avoids the other.
+ * <em>without the previous voters</em> even if the configuration is a joint one
+ * ({@code LeaderStateImpl.StartupLogEntry} takes {@code getConf()} alone). So a leader that has appended a joint entry,
+ * has committed it nowhere, and is elected again, goes by the new voters, while servers that never saw the joint entry
+ * go by the old ones. If the two sets differ in two voters, each has a majority that avoids the other.
  *
  * <p>Common to both tests: the leader {@code a} cannot get entries to {@code b} and {@code c}; heartbeats and votes
  * pass. {@code d} is the server that joins.

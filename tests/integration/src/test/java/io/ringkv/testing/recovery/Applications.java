@@ -254,7 +254,9 @@ final class Applications {
         }
     }
 
-    /** A client pins its snapshot after half a second of real time, which a jump of the shards' time must not overtake. */
+    /**
+     * A client pins its snapshot after half a second of real time, which a jump of the shards' time must not overtake.
+     */
     void awaitPinOfSnapshot() {
         OpenSnapshot reading = open;
         if (reading != null && run.minute - reading.minute <= 10 && run.historyRiskMinute < reading.minute) {
@@ -344,7 +346,9 @@ final class Applications {
                 keyspace.name() + " has taken a put");
     }
 
-    /** Returns the users, roles and grants that stay. The model has them again when a keyspace of the name is restored. */
+    /**
+     * Returns the users, roles and grants that stay. The model has them again when a keyspace of the name is restored.
+     */
     Map<String, String> deleteKeyspace(String name, boolean keepsUsers) {
         SortedMap<String, String> entries = run.model.contents.keyspaces().remove(name);
         if (entries == null) {

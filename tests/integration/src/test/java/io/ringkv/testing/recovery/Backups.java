@@ -17,7 +17,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Takes backups and the points of one archive, and knows the state of each. Between two points, {@code follow} is stopped. */
+/**
+ * Takes backups and the points of one archive, and knows the state of each. Between two points, {@code follow} is
+ * stopped.
+ */
 final class Backups {
     private static final Duration GAP_MAX = Duration.ofMinutes(10);
     private static final Duration SHORT_KEEP = Duration.ofMinutes(11);
@@ -26,7 +29,8 @@ final class Backups {
 
     /**
      * @param label the time that the archive gives the point, which a wrong clock may have falsified
-     * @param isDisputed whether the host's clock or the cluster's was wrong. No command can tell which, so it may refuse to go by the point's time
+     * @param isDisputed whether the host's clock or the cluster's was wrong. No command can tell which, so it may
+     *     refuse to go by the point's time
      */
     private record Point(Instant time, Instant label, boolean isDisputed, Model state) {
         boolean isMislabelled() {

@@ -38,8 +38,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * All that a cluster stores, in a form that can be compared: as the model expects it, or as it was read.
  *
- * @param keyspaces for each name, its entries {@code key K}, {@code lease ID}, {@code user NAME}, {@code role NAME}, {@code grant ROLE},
- *     {@link #STATE} and {@link #ALARM}
+ * @param keyspaces for each name, its entries {@code key K}, {@code lease ID}, {@code user NAME}, {@code role NAME},
+ *     {@code grant ROLE}, {@link #STATE} and {@link #ALARM}
  * @param users the users and roles of the cluster
  */
 record Contents(

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of a cluster according to the manual. Pure.
  *
- * <p>Time jumps by multiples of 6 minutes, and every TTL and age limit lies 4 or 5 minutes after one of them. So the real time that a run takes
- * decides nothing, as long as it stays below 4 minutes.
+ * <p>Time jumps by multiples of 6 minutes, and every TTL and age limit lies 4 or 5 minutes after one of them. So the
+ * real time that a run takes decides nothing, as long as it stays below 4 minutes.
  */
 final class Model {
     static final int STEP_MINUTES = 6;

@@ -22,8 +22,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Plays seeded {@linkplain Story stories} against real nodes and a model of the manual. After each command that restores or undoes, the store
- * equals the model, or the command has failed for a known cause and named what is missing.
+ * Plays seeded {@linkplain Story stories} against real nodes and a model of the manual. After each command that
+ * restores or undoes, the store equals the model, or the command has failed for a known cause and named what is
+ * missing.
  */
 @Tag("system")
 final class RecoveryModelIT {

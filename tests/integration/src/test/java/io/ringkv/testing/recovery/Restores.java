@@ -68,7 +68,10 @@ final class Restores {
         return value == null ? null : value.text();
     }
 
-    /** A key stays as it is, and is listed, if it changes meanwhile, has another lease now, was a lock, or has lost its lease. */
+    /**
+     * A key stays as it is, and is listed, if it changes meanwhile, has another lease now, was a lock, or has lost its
+     * lease.
+     */
     private void comparePrefix(String prefix, Model point, Set<String> changed, Outcome outcome) {
         Contents found = run.read();
         Set<String> keys = new TreeSet<>(point.contents.keysUnder(prefix));

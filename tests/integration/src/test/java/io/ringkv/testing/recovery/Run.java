@@ -7,7 +7,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** What the steps of one seed share: the site, the model, the choices, and the record of steps and broken guarantees. Used by one thread. */
+/**
+ * What the steps of one seed share: the site, the model, the choices, and the record of steps and broken guarantees.
+ * Used by one thread.
+ */
 final class Run {
     /** From then on, an archive may know of a fence that is later than a point. */
     boolean hasPromoted;

@@ -25,7 +25,10 @@ final class RunningFollow implements AutoCloseable {
         return points.isEmpty() ? 0 : points.get(points.size() - 1).number();
     }
 
-    /** A point that is written from now on may still be of an earlier cut, so this waits for one that has the model's state. */
+    /**
+     * A point that is written from now on may still be of an earlier cut, so this waits for one that has the model's
+     * state.
+     */
     void awaitModel() {
         run.step("wait for a point of the running follow");
         Contents expected = run.model.contents.withoutLeasedKeys();

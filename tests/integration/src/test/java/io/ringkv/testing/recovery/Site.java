@@ -16,7 +16,6 @@ import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.history.HistoryLog;
 import io.ringkv.shardlog.proto.ControlRecord;
 import io.ringkv.store.disk.DiskSpace;
-import io.ringkv.store.disk.DiskSpace;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
@@ -49,14 +48,20 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster of nodes and the machine that runs the commands, whose clocks and disks the test controls. Used by one thread. */
+/**
+ * A cluster of nodes and the machine that runs the commands, whose clocks and disks the test controls. Used by one
+ * thread.
+ */
 final class Site implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /** The name of the machine that runs the commands. */
     static final String HOST = "host";
 
-    /** More than the room for the history of all replicas of a node on a {@link Disk#SMALL} disk, unless they already have as much. */
+    /**
+     * More than the room for the history of all replicas of a node on a {@link Disk#SMALL} disk, unless they already
+     * have as much.
+     */
     static final int LARGE_BYTES = 8 << 20;
 
     /** The disk of each node. */
@@ -164,7 +169,10 @@ final class Site implements AutoCloseable {
                                 && (next == Disk.FULL || isSmall(seen) == (next == Disk.SMALL))));
     }
 
-    /** The room grows with the history that exists, which the pin of an earlier undo may hold. So only the disk's size bounds it. */
+    /**
+     * The room grows with the history that exists, which the pin of an earlier undo may hold. So only the disk's size
+     * bounds it.
+     */
     private static boolean isSmall(DiskSpace seen) {
         return seen.historyRoomBytes() < Disk.SMALL.totalBytes;
     }
@@ -295,7 +303,8 @@ final class Site implements AutoCloseable {
     /**
      * Runs a command with JSON output on the host. One that does not end is interrupted.
      *
-     * @param beforeWrite runs when the command is about to delete a range or to write a key, as a concurrent application might
+     * @param beforeWrite runs when the command is about to delete a range or to write a key, as a concurrent
+     *     application might
      */
     Outcome command(List<String> words, Runnable beforeWrite) {
         return start(words, beforeWrite).await();

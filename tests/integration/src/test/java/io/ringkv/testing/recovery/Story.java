@@ -148,7 +148,9 @@ final class Story {
         run.awaitModel();
     }
 
-    /** The applications then write little or much, so that the revisions stay behind those of the archive or pass them. */
+    /**
+     * The applications then write little or much, so that the revisions stay behind those of the archive or pass them.
+     */
     private void returnTo(Model copy) {
         maybe(70, () -> backups.follow(false));
         run.step("the cluster returns to the cold copy");

@@ -15,7 +15,10 @@ import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Changes the state of keyspaces besides their keys: users, grants, alarms, fences and mirrors. Each step is applied to the model too. */
+/**
+ * Changes the state of keyspaces besides their keys: users, grants, alarms, fences and mirrors. Each step is applied to
+ * the model too.
+ */
 final class Tenants {
     /** It is mirrored within the cluster, under the name {@link #STANDBY}. */
     static final String SOURCE = "pods";

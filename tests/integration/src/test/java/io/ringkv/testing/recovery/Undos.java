@@ -96,7 +96,10 @@ final class Undos {
         check.finish(false);
     }
 
-    /** A key that was deleted on its own, or without an offered undo, or longer ago than the offer lasted, may return but need not. */
+    /**
+     * A key that was deleted on its own, or without an offered undo, or longer ago than the offer lasted, may return
+     * but need not.
+     */
     void undoSince() {
         String prefix = run.anyPrefix();
         int since = run.any(SINCE_MINUTES);

@@ -17,9 +17,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A client that checks itself, all the time: each worker increments a counter of its own, which must be exact; puts values that
- * were never put before, and finds them; and reads the other's counter, which must not be older than what was acknowledged
- * before the read began, whether it is read from the leader or, with the client's session, from any replica. No call may fail.
+ * A client that checks itself, all the time: each worker increments a counter of its own, which must be exact; puts
+ * values that were never put before, and finds them; and reads the other's counter, which must not be older than what
+ * was acknowledged before the read began, whether it is read from the leader or, with the client's session, from any
+ * replica. No call may fail.
  *
  * <p>At a measured pace: what is tested shares the processor with it. Used by one thread.
  */

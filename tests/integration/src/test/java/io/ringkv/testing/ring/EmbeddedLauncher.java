@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Starts all members in this JVM, which is much cheaper. A kill closes their ports and files at once, but lets running code
- * come to its end: what an end between any two instructions leaves on the disk, and how a death of the host's making is
- * noticed, only processes of their own show.
+ * Starts all members in this JVM, which is much cheaper. A kill closes their ports and files at once, but lets running
+ * code come to its end: what an end between any two instructions leaves on the disk, and how a death of the host's
+ * making is noticed, only processes of their own show.
  */
 final class EmbeddedLauncher implements Launcher {
     private final Function<String, ServerParts> parts;

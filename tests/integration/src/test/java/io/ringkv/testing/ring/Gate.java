@@ -17,9 +17,9 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What servers and managers say to each other, which all passes here: it is seen, and parts of it can be held back. Held back
- * instructions catch an operation at a step before anything of it was done; held back reports catch it when the step was
- * carried out and no manager knows. To both sides it is but a slow network.
+ * What servers and managers say to each other, which all passes here: it is seen, and parts of it can be held back.
+ * Held back instructions catch an operation at a step before anything of it was done; held back reports catch it when
+ * the step was carried out and no manager knows. To both sides it is but a slow network.
  *
  * <p>Safe for use by any thread.
  */
@@ -236,8 +236,8 @@ final class Gate {
     }
 
     /**
-     * Whether the server leads the instruction's shard and the managers do not know it, because reports are held back. They
-     * send the instruction to the former leader or to nobody, so the step would never be carried out.
+     * Whether the server leads the instruction's shard and the managers do not know it, because reports are held back.
+     * They send the instruction to the former leader or to nobody, so the step would never be carried out.
      */
     private boolean isForUnheardLeader(Instruction instruction, long server) {
         ReplicaReport known =

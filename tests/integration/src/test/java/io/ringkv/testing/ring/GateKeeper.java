@@ -16,9 +16,9 @@ import io.ringkv.support.rpc.ChannelCache;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stands before one manager, which listens on 127.0.0.1 and says that it is reached under 127.0.0.2, a second address of this
- * machine that needs no setting up on Linux. Listens there on the same ports: what servers say passes a {@link Gate}; bytes of
- * clients and of Raft are passed on as they are.
+ * Stands before one manager, which listens on 127.0.0.1 and says that it is reached under 127.0.0.2, a second address
+ * of this machine that needs no setting up on Linux. Listens there on the same ports: what servers say passes a
+ * {@link Gate}; bytes of clients and of Raft are passed on as they are.
  */
 final class GateKeeper extends CoordinationGrpc.CoordinationImplBase implements AutoCloseable {
     static final String REAL = "127.0.0.1";

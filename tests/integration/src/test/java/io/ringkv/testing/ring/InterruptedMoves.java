@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Catches moves of one shard of three replicas at a given step, kills somebody, and looks what becomes of it: each ends, done or
- * undone, soon after all are back; then disks hold exactly what the shard map says, and all replicas the same; and clients have
- * noticed nothing but time.
+ * Catches moves of one shard of three replicas at a given step, kills somebody, and looks what becomes of it: each
+ * ends, done or undone, soon after all are back; then disks hold exactly what the shard map says, and all replicas the
+ * same; and clients have noticed nothing but time.
  */
 final class InterruptedMoves implements AutoCloseable {
     /** How long a move may take after the last of those that were killed is back. */

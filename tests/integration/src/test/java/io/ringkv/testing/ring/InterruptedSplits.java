@@ -35,8 +35,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Catches a split at a step, kills somebody, and checks what becomes of it: it ends done or undone, all data is there, the
- * disks hold exactly what the shard map says, all replicas are equal, and clients have noticed nothing but time.
+ * Catches a split at a step, kills somebody, and checks what becomes of it: it ends done or undone, all data is there,
+ * the disks hold exactly what the shard map says, all replicas are equal, and clients have noticed nothing but time.
  */
 final class InterruptedSplits implements AutoCloseable {
     private static final int KEYS = 500;

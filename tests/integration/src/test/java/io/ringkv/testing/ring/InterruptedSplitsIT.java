@@ -14,7 +14,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Whichever member is killed at whichever step of a split, the split ends done or undone, and nothing is left behind. */
+/**
+ * Whichever member is killed at whichever step of a split, the split ends done or undone, and nothing is left behind.
+ */
 @Tag("system")
 final class InterruptedSplitsIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

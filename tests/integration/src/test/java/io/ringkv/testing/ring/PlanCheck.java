@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Asks for a plan before a change is made, and compares it afterwards with what happened. Leader changes are compared unless
- * there was an election that nobody had asked for, as a machine that is too busy for a while can bring about. Used by one
- * thread.
+ * Asks for a plan before a change is made, and compares it afterwards with what happened. Leader changes are compared
+ * unless there was an election that nobody had asked for, as a machine that is too busy for a while can bring about.
+ * Used by one thread.
  */
 final class PlanCheck {
     private static final double BYTES_TOLERANCE = 0.2;

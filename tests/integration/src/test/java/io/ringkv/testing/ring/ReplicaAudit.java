@@ -28,8 +28,8 @@ final class ReplicaAudit {
     }
 
     /**
-     * Waits until every shard has all its replicas, each server that runs has the directories of exactly those replicas that
-     * the map gives it, and its ledger says so too; then compares the digests of replicas.
+     * Waits until every shard has all its replicas, each server that runs has the directories of exactly those replicas
+     * that the map gives it, and its ledger says so too; then compares the digests of replicas.
      */
     void check(CheckedTraffic traffic) {
         ClusterStatus[] status = {ring.awaitWhole()};

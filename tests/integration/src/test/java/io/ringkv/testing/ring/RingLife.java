@@ -31,8 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * What happens to servers and managers in their lives, played on a ring under traffic that checks itself. Each play leaves
- * disks that hold exactly what the shard map says.
+ * What happens to servers and managers in their lives, played on a ring under traffic that checks itself. Each play
+ * leaves disks that hold exactly what the shard map says.
  */
 final class RingLife implements AutoCloseable {
     private static final Duration FULL_AFTER_DOWN = Duration.ofSeconds(30);
@@ -155,8 +155,8 @@ final class RingLife implements AutoCloseable {
     }
 
     /**
-     * A server is killed, and comes back with an empty disk under the same addresses while its old self still votes: as another
-     * one, to which nobody takes it.
+     * A server is killed, and comes back with an empty disk under the same addresses while its old self still votes: as
+     * another one, to which nobody takes it.
      */
     void returnsEmptied(String former, String name) {
         ring.kill(former);

@@ -7,7 +7,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Servers join, die, return and leave; managers die; the ring looks after itself, and clients notice nothing but time. */
+/**
+ * Servers join, die, return and leave; managers die; the ring looks after itself, and clients notice nothing but time.
+ */
 @Tag("system")
 @Tag("exclusive")
 final class RingLifeIT {

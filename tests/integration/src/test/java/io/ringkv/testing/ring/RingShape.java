@@ -12,7 +12,8 @@ import java.util.Map;
  * @param replicationFactor replicas of each
  * @param downAfter a server that is silent for so long counts as DOWN
  * @param managerSettings of all managers, by key
- * @param managersAttend whether the managers' heartbeats reach their leader; without them the cluster stays at feature level 1
+ * @param managersAttend whether the managers' heartbeats reach their leader; without them the cluster stays at feature
+ *     level 1
  */
 record RingShape(
         int servers,

@@ -5,7 +5,9 @@ import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.replica.instruction.DiskSteps;
 import org.jspecify.annotations.Nullable;
 
-/** Where a split is caught: before or after an instruction is carried out, or after a step on the disks of all servers. */
+/**
+ * Where a split is caught: before or after an instruction is carried out, or after a step on the disks of all servers.
+ */
 enum SplitStep {
     BEFORE_FENCE(Instruction.ActionCase.FENCE, null),
     AFTER_FENCE(Instruction.ActionCase.FENCE, null),

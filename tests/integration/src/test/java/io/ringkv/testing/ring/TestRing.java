@@ -35,8 +35,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster that is there to be broken: three managers, each behind a {@link GateKeeper}, and some servers, on fixed ports of
- * the loopback interface. Used by one thread; clients by any.
+ * A cluster that is there to be broken: three managers, each behind a {@link GateKeeper}, and some servers, on fixed
+ * ports of the loopback interface. Used by one thread; clients by any.
  */
 final class TestRing implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(60);

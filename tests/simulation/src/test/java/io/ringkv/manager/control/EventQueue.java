@@ -3,7 +3,9 @@ package io.ringkv.manager.control;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/** Virtual time, and what is to happen when. Events of the same instant happen in the order in which they were planned. */
+/**
+ * Virtual time, and what is to happen when. Events of the same instant happen in the order in which they were planned.
+ */
 final class EventQueue {
 
     private final PriorityQueue<Event> events =

@@ -128,8 +128,8 @@ class LateInstructionsTest {
             }
         },
         /**
-         * The same, from a manager that is wrong about what there is, such as one that was set back to an old state, and that
-         * counts on from the epochs it sees: the replica trusts what it knows itself.
+         * The same, from a manager that is wrong about what there is, such as one that was set back to an old state,
+         * and that counts on from the epochs it sees: the replica trusts what it knows itself.
          */
         DELETION_BY_A_CONFIGURATION_THAT_IS_OVER(
                 Sabotage.CLEAN_IGNORES_CONFIGURATION, "deletes no replica of the committed voters") {

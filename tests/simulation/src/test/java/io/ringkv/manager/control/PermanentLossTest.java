@@ -18,8 +18,8 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /**
- * A server that is removed never comes back. While voters change, the published ones do not say whom their shard needs: the
- * leader may have written the new set already, and then it can commit nothing without a majority of that one too.
+ * A server that is removed never comes back. While voters change, the published ones do not say whom their shard needs:
+ * the leader may have written the new set already, and then it can commit nothing without a majority of that one too.
  */
 class PermanentLossTest {
 

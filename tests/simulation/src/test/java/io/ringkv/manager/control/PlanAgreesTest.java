@@ -21,9 +21,9 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What a plan says before a change is what then happens in the {@link SimulatedCluster}, where nothing hinders it: as many
- * copies; no fewer replicas on the way; leader changes and time within a factor, since who is elected is chance, and an
- * operation waits for heartbeats.
+ * What a plan says before a change is what then happens in the {@link SimulatedCluster}, where nothing hinders it: as
+ * many copies; no fewer replicas on the way; leader changes and time within a factor, since who is elected is chance,
+ * and an operation waits for heartbeats.
  */
 class PlanAgreesTest {
 

@@ -79,7 +79,10 @@ final class ReplicaModel {
         restart();
     }
 
-    /** An empty replica that obeys no leader of a term below the floor, and takes no part by configurations before this one. */
+    /**
+     * An empty replica that obeys no leader of a term below the floor, and takes no part by configurations before this
+     * one.
+     */
     void join(long termFloor, int notNamedAt) {
         forget();
         absentAt = notNamedAt;

@@ -21,9 +21,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard: its replicas, by server, and the one history that all of them must agree on. Whatever any replica takes for
- * committed is compared with what any other did: so two majorities that both decide show, and so does anything acknowledged
- * that is lost.
+ * One shard: its replicas, by server, and the one history that all of them must agree on. Whatever any replica takes
+ * for committed is compared with what any other did: so two majorities that both decide show, and so does anything
+ * acknowledged that is lost.
  */
 final class ShardModel {
 
@@ -230,7 +230,10 @@ final class ShardModel {
         }
     }
 
-    /** Whether the leader has all that was ever committed: one that was deposed without knowing has not, or soon has not. */
+    /**
+     * Whether the leader has all that was ever committed: one that was deposed without knowing has not, or soon has
+     * not.
+     */
     private boolean isTrue(ReplicaModel leader) {
         return leader.has(history.size() - 1, history.get(history.size() - 1));
     }
@@ -291,7 +294,9 @@ final class ShardModel {
         return replica != null && replica.isAwake() && (replica == leader || leader.matchOf(voter) >= leader.committed);
     }
 
-    /** Whether all is as it should be: a leader, every voter up to date, nothing on its way, and no replica elsewhere. */
+    /**
+     * Whether all is as it should be: a leader, every voter up to date, nothing on its way, and no replica elsewhere.
+     */
     boolean isQuiet() {
         ReplicaModel leader = leader();
         return leader != null
@@ -315,7 +320,10 @@ final class ShardModel {
         return holders;
     }
 
-    /** The child of its last split, after so many; 0 before the first. A repeated split finds its token outside the range. */
+    /**
+     * The child of its last split, after so many; 0 before the first. A repeated split finds its token outside the
+     * range.
+     */
     int childAfter(int count) {
         return count == 0 ? 0 : splits.get(count - 1).split().getChildShard();
     }

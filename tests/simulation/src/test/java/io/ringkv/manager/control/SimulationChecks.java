@@ -40,7 +40,9 @@ final class SimulationChecks {
     private final Map<OperationKind, Integer> done = new EnumMap<>(OperationKind.class);
     private final Map<String, Integer> ended = new TreeMap<>();
 
-    /** Operations on shards that seemed to have lost their majority when another started. The limits leave these out. */
+    /**
+     * Operations on shards that seemed to have lost their majority when another started. The limits leave these out.
+     */
     private final Set<Long> uncounted = new TreeSet<>();
 
     SimulationChecks(
@@ -150,7 +152,9 @@ final class SimulationChecks {
                 .isFalse();
     }
 
-    /** Whether the manager has a recent heartbeat of a leader that the server was already answering when it was sent. */
+    /**
+     * Whether the manager has a recent heartbeat of a leader that the server was already answering when it was sent.
+     */
     private boolean isSeenByOthers(ManagerMember by, int server, ShardId id) {
         ReplicaModel leader = shard(id).leader();
         return leader != null

@@ -18,8 +18,8 @@ import java.util.TreeMap;
 /**
  * Lists why a cluster is not ready. Pure.
  *
- * <p>Ready means: a manager leads, the shards are placed, each has a leader and its full number of healthy replicas, none is
- * closed for a restore or known to have replicas that differ without a majority, and no server is missing.
+ * <p>Ready means: a manager leads, the shards are placed, each has a leader and its full number of healthy replicas,
+ * none is closed for a restore or known to have replicas that differ without a majority, and no server is missing.
  */
 public record Readiness(ClusterView view, ClusterStatus status, ClusterHealth health, Nodes nodes) {
     private static final int RANGES_NAMED = 8;

@@ -161,8 +161,8 @@ public final class ImportReader implements RecordSource {
     }
 
     /**
-     * Reads as much as can be read again: all of a file, and the preview of a stream. JSON needs no preview,
-     * so its records can be written as they arrive.
+     * Reads as much as can be read again: all of a file, and the preview of a stream. JSON needs no preview, so its
+     * records can be written as they arrive.
      */
     public void check(Sink sink) throws InterruptedException {
         if (text.input().file() != null || !(parser instanceof JsonRecords)) {

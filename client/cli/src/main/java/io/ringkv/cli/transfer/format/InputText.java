@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 record InputText(ImportInput input, @Nullable Charset charset) {
     /**
-     * Replaces bytes that cannot be decoded. No valid text has a lone surrogate, so {@link #bytes} finds it, and by then
-     * its line is known.
+     * Replaces bytes that cannot be decoded. No valid text has a lone surrogate, so {@link #bytes} finds it, and by
+     * then its line is known.
      */
     private static final String UNDECODABLE = String.valueOf(Character.MAX_LOW_SURROGATE);
 

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads records from JSON: a sequence or an array of records, an object whose fields are the keys, or the output of
- * {@code etcdctl get}, {@code consul kv export} or {@code ringkv scan}. Only one record is in memory at a time. Used by one thread.
+ * {@code etcdctl get}, {@code consul kv export} or {@code ringkv scan}. Only one record is in memory at a time. Used by
+ * one thread.
  */
 final class JsonRecords implements RecordParser {
     static final int MAX_DEPTH = 1000;

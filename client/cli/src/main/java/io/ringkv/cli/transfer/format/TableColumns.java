@@ -263,8 +263,8 @@ final class TableColumns {
     }
 
     /**
-     * Returns the layout below a row that is the header of a concatenated file; null for any other row. Such a header has
-     * the same names in any order, or else the names of keys and values among another number of columns.
+     * Returns the layout below a row that is the header of a concatenated file; null for any other row. Such a header
+     * has the same names in any order, or else the names of keys and values among another number of columns.
      */
     @Nullable
     Layout afterHeader(Row row, Layout layout) {

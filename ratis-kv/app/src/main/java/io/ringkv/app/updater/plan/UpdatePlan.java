@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Chooses the next step of an update. The invariant: a node that may be running is stopped only if it is outdated and all
- * other nodes are ready. It holds without the disruption budget, which guards only against changes since the pods were read.
+ * Chooses the next step of an update. The invariant: a node that may be running is stopped only if it is outdated and
+ * all other nodes are ready. It holds without the disruption budget, which guards only against changes since the pods
+ * were read.
  */
 public final class UpdatePlan {
     private UpdatePlan() {}
@@ -48,7 +49,10 @@ public final class UpdatePlan {
                         + set.updated() + " are up to date, and " + set.available() + " are available");
     }
 
-    /** Whether all pods of the current revision are stopped, still starting, or yet to be created. An outdated pod may then start again, but its successor not. */
+    /**
+     * Whether all pods of the current revision are stopped, still starting, or yet to be created. An outdated pod may
+     * then start again, but its successor not.
+     */
     private static boolean failsToStart(NodeSet set, List<NodePod> pods) {
         List<NodePod> current = pods.stream()
                 .filter(pod -> pod.state() == State.ABSENT || pod.revision().equals(set.revision()))

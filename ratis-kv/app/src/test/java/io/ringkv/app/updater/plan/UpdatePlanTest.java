@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A pod is the first letter of its state, or c if it is starting, in upper case if it is up to date. Its name is its position. */
+/**
+ * A pod is the first letter of its state, or c if it is starting, in upper case if it is up to date. Its name is its
+ * position.
+ */
 final class UpdatePlanTest {
     private static final String POD_KINDS = "rRuUsScCa";
     private static final List<State> STATES =

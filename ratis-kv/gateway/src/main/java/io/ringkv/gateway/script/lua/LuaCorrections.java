@@ -11,7 +11,10 @@ import org.luaj.vm2.LuaString;
 import org.luaj.vm2.LuaTable;
 import org.luaj.vm2.LuaValue;
 
-/** Replacements for the methods of LuaJ 3.0.1 that silently give other results than C's Lua 5.1. The class loader makes LuaJ call them. */
+/**
+ * Replacements for the methods of LuaJ 3.0.1 that silently give other results than C's Lua 5.1. The class loader makes
+ * LuaJ call them.
+ */
 public final class LuaCorrections {
     private static final int TOSTRING_DIGITS = 14;
 
@@ -22,7 +25,10 @@ public final class LuaCorrections {
 
     private static final Pattern INTEGER = Pattern.compile("\\s*+([-+]?)(\\p{Alnum}++)\\s*+");
 
-    /** Lua has arrays with holes mostly from table constructors, which are short. Searching a long array is left to bisection. */
+    /**
+     * Lua has arrays with holes mostly from table constructors, which are short. Searching a long array is left to
+     * bisection.
+     */
     private static final int SHORT_ARRAY = 64;
 
     private static final VarHandle ARRAY;

@@ -28,7 +28,10 @@ public final class LuaInterpreter implements Interpreter {
     private static final List<String> REMOVED =
             List.of("collectgarbage", "dofile", "load", "loadfile", "package", "print");
 
-    /** Uses every class that has a static initializer. A class would be unusable for good if a script were stopped inside of one. */
+    /**
+     * Uses every class that has a static initializer. A class would be unusable for good if a script were stopped
+     * inside of one.
+     */
     private static final String WARM_UP = """
             local t = setmetatable({2, 1, x = 0.5}, {__mode = 'kv'})
             table.sort(t)

@@ -9,7 +9,9 @@ import org.luaj.vm2.LuaTable;
 import org.luaj.vm2.LuaValue;
 import org.luaj.vm2.Varargs;
 
-/** The table {@code struct} of a script, with the sizes and byte order of x86-64. An instance reads one format string. */
+/**
+ * The table {@code struct} of a script, with the sizes and byte order of x86-64. An instance reads one format string.
+ */
 final class LuaStruct {
     private static final int INTEGER_BYTES_MAX = 32;
 

@@ -83,7 +83,9 @@ final class LuaText {
         });
     }
 
-    /** {@code string.format}. LuaJ's ignores the width and precision of fractions and strings, and cuts %d to 32 bits. */
+    /**
+     * {@code string.format}. LuaJ's ignores the width and precision of fractions and strings, and cuts %d to 32 bits.
+     */
     static LuaValue format(LuaValue original) {
         return LuaFunctions.of(args -> {
             AtomicInteger used = new AtomicInteger(1);

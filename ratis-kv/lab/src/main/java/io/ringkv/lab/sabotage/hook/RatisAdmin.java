@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the voters of a shard directly in the Ratis server of this process, bypassing all rules of RingKV. For sabotage
- * only. Thread-safe.
+ * Changes the voters of a shard directly in the Ratis server of this process, bypassing all rules of RingKV. For
+ * sabotage only. Thread-safe.
  */
 public final class RatisAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(RatisAdmin.class);

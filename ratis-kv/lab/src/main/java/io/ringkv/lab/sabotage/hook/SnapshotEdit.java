@@ -181,7 +181,9 @@ public final class SnapshotEdit {
         };
     }
 
-    /** Each snapshot holds the records of the one before, the first one none, and says that they are the present ones. */
+    /**
+     * Each snapshot holds the records of the one before, the first one none, and says that they are the present ones.
+     */
     public static UnaryOperator<Contents> oneBehind() {
         return new UnaryOperator<>() {
             private Map<byte[], byte[]> former = new TreeMap<>(Arrays::compareUnsigned);

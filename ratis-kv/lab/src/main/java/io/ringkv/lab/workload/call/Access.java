@@ -79,8 +79,8 @@ public final class Access {
     }
 
     /**
-     * Performs an operation in the middle of the current one, through the next client. The history has it as an operation
-     * of another process, with its own outcome, so its failure is not thrown.
+     * Performs an operation in the middle of the current one, through the next client. The history has it as an
+     * operation of another process, with its own outcome, so its failure is not thrown.
      */
     public void alongside(WorkloadCall call) {
         secondCaller.accept(call);
@@ -109,8 +109,8 @@ public final class Access {
     }
 
     /**
-     * The options of a session read that sees all that any caller has written or read so far, because it joins the sessions of all
-     * clients. So it must be linearizable too, although any replica may answer it.
+     * The options of a session read that sees all that any caller has written or read so far, because it joins the
+     * sessions of all clients. So it must be linearizable too, although any replica may answer it.
      */
     public ReadOptions sessionRead() {
         for (RingKvClient other : all) {
@@ -121,7 +121,10 @@ public final class Access {
         return read().withConsistency(Consistency.SESSION);
     }
 
-    /** Waits for a call of the client that has no blocking form. Returns the result, or throws the client's own exception. */
+    /**
+     * Waits for a call of the client that has no blocking form. Returns the result, or throws the client's own
+     * exception.
+     */
     public static <T> T await(CompletableFuture<T> future) {
         try {
             return future.join();
@@ -153,7 +156,8 @@ public final class Access {
             /**
              * Performs the operation once.
              *
-             * @throws io.ringkv.common.error.RingKvException whose code says whether the operation may have been applied
+             * @throws io.ringkv.common.error.RingKvException whose code says whether the operation may have been
+             *     applied
              */
             Answer perform(Access access);
         }

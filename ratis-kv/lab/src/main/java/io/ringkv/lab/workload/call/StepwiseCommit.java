@@ -29,7 +29,8 @@ import java.util.concurrent.CompletableFuture;
  * A two-phase commit whose caller takes each step itself, and so can wait or do something else in between. It uses the
  * client in which no other caller writes, because a stalled commit holds back its session. Used once, by one thread.
  *
- * <p>Like a client of release 0.2, it asks for no hold time, so the shards abort its parts after a second although it is alive.
+ * <p>Like a client of release 0.2, it asks for no hold time, so the shards abort its parts after a second although it
+ * is alive.
  */
 public final class StepwiseCommit {
     private static final Reply NO_REPLY =
@@ -83,7 +84,9 @@ public final class StepwiseCommit {
         return access.shardOf(Bytes.copyOf(TxnMessages.keyOf(item).toByteArray()));
     }
 
-    /** Begins to take shared locks on keys of one shard, as a read-only transaction of release 0.2 does after conflicts. */
+    /**
+     * Begins to take shared locks on keys of one shard, as a read-only transaction of release 0.2 does after conflicts.
+     */
     public static StepwiseCommit locking(Access access, List<Bytes> keys) {
         PrepareOp.Builder part = PrepareOp.newBuilder();
         keys.forEach(key -> part.addChecksBuilder().setKey(ByteString.copyFrom(key.toByteArray())));

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Commits a batch step by step, with one of the mishaps that the protocol must survive. The nemeses
- * cannot cause these, because they never touch the callers. Stateless.
+ * Commits a batch step by step, with one of the mishaps that the protocol must survive. The nemeses cannot cause these,
+ * because they never touch the callers. Stateless.
  */
 public final class UnreliableCommit {
     /** The shards give up on a part after a second, so the TXN arrives before or after that, or races it. */

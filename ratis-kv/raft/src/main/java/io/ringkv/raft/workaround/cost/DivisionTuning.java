@@ -12,9 +12,9 @@ import org.apache.ratis.util.MemoizedSupplier;
 /**
  * Replaces parts of a division while it starts.
  *
- * <p>That happens when Ratis creates the thread that applies entries (Ratis: {@code ServerState#start}). The log is open
- * then, but the division accepts no entries and starts no election before {@code RaftServerImpl#start} has ended. So no
- * thread is using what is replaced, and those that use it later see the replacement.
+ * <p>That happens when Ratis creates the thread that applies entries (Ratis: {@code ServerState#start}). The log is
+ * open then, but the division accepts no entries and starts no election before {@code RaftServerImpl#start} has ended.
+ * So no thread is using what is replaced, and those that use it later see the replacement.
  */
 public final class DivisionTuning {
 

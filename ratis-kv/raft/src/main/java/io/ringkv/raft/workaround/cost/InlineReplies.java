@@ -17,22 +17,23 @@ import org.apache.ratis.util.AutoCloseableLock;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Lets a follower answer entries on its log writer's thread, and a heartbeat on the thread that received it. Ratis hands
- * each reply to a thread pool of the division (Ratis: {@code RaftServerImpl#appendEntriesAsync}).
+ * Lets a follower answer entries on its log writer's thread, and a heartbeat on the thread that received it. Ratis
+ * hands each reply to a thread pool of the division (Ratis: {@code RaftServerImpl#appendEntriesAsync}).
  *
- * <p>The reply is the pool's only {@code whenCompleteAsync}. Its other tasks stay in the pool: one is a blocking call that
- * is submitted under the division's monitor (Ratis: {@code TransferLeadership#sendStartLeaderElection}).
+ * <p>The reply is the pool's only {@code whenCompleteAsync}. Its other tasks stay in the pool: one is a blocking call
+ * that is submitted under the division's monitor (Ratis: {@code TransferLeadership#sendStartLeaderElection}).
  *
  * <p><b>Locks.</b> The reply does not take the division's monitor, and neither thread holds it. It takes:
  *
  * <ul>
- *   <li>The log's lock, to advance the commit index. A holder of the write lock may be waiting for room in the log writer's
- *       queue, so the reply goes to the pool while the lock is held. If a writer comes just after that check and the queue is full,
- *       Ratis stops waiting after a second (Ratis: {@code RaftLogBase#updateCommitIndex}). Readers hold the lock only for
- *       lookups in memory, and Ratis has taken it for the same request on the receiving thread anyway.
- *   <li>The monitors of the configuration, of {@code TruncatedLog}, of {@code AckStateFile} and of the call that carries the
- *       reply. Their holders wait neither for the log writer nor for an event loop. {@code AckStateFile} waits for the
- *       disk only when the group has closed, or the file was damaged.
+ *   <li>The log's lock, to advance the commit index. A holder of the write lock may be waiting for room in the log
+ *       writer's queue, so the reply goes to the pool while the lock is held. If a writer comes just after that check
+ *       and the queue is full, Ratis stops waiting after a second (Ratis: {@code RaftLogBase#updateCommitIndex}).
+ *       Readers hold the lock only for lookups in memory, and Ratis has taken it for the same request on the receiving
+ *       thread anyway.
+ *   <li>The monitors of the configuration, of {@code TruncatedLog}, of {@code AckStateFile} and of the call that
+ *       carries the reply. Their holders wait neither for the log writer nor for an event loop. {@code AckStateFile}
+ *       waits for the disk only when the group has closed, or the file was damaged.
  * </ul>
  */
 final class InlineReplies extends AbstractExecutorService {

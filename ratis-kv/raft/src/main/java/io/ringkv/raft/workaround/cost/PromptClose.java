@@ -34,8 +34,8 @@ final class PromptClose {
     }
 
     /**
-     * An idle log writer looks only once a second whether it was closed (Ratis: {@code SegmentedRaftLogWorker#run}). An interrupt could close
-     * the file that it writes, so it is woken by a task that purges nothing.
+     * An idle log writer looks only once a second whether it was closed (Ratis: {@code SegmentedRaftLogWorker#run}). An
+     * interrupt could close the file that it writes, so it is woken by a task that purges nothing.
      */
     static void wakeOnClose(Object writer) throws IllegalAccessException {
         ExecutorService thread = (ExecutorService) WRITER_THREAD.get(writer);

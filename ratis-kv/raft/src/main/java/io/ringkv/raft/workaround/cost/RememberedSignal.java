@@ -6,8 +6,8 @@ import org.apache.ratis.util.AwaitForSignal;
 
 /**
  * Wakes the thread that applies entries. Ratis' signal is lost if it comes just before that thread waits, so the thread
- * polls ten times a second (Ratis: {@code StateMachineUpdater#waitForCommit}). This one is kept until the next wait. Ratis
- * signals everything that the thread waits for: a commit, a snapshot to take or to load, and the stop.
+ * polls ten times a second (Ratis: {@code StateMachineUpdater#waitForCommit}). This one is kept until the next wait.
+ * Ratis signals everything that the thread waits for: a commit, a snapshot to take or to load, and the stop.
  *
  * <p>For one waiting thread. Signalling takes no lock.
  */

@@ -27,11 +27,11 @@ import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Binds sessions, idempotency keys, leases and pins to their user. The log has no field for the user, so the leader puts the user's
- * tag into the identifiers before it proposes them. Pure.
+ * Binds sessions, idempotency keys, leases and pins to their user. The log has no field for the user, so the leader
+ * puts the user's tag into the identifiers before it proposes them. Pure.
  *
- * <p>Invariant: all attempts of a write get the same identifiers, or it could be applied twice. They therefore depend on
- * who the caller claims to be, and not on whether authentication is enabled.
+ * <p>Invariant: all attempts of a write get the same identifiers, or it could be applied twice. They therefore depend
+ * on who the caller claims to be, and not on whether authentication is enabled.
  */
 public final class Ownership {
     /** Odd, with its bits spread. */

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FrameLease {
     /**
-     * Heap that a request takes beside its bytes in the frame, about: header, exchange, operation, and its places in queues.
-     * Without it, a small frame of thousands of tiny requests would take many times what it is charged for.
+     * Heap that a request takes beside its bytes in the frame, about: header, exchange, operation, and its places in
+     * queues. Without it, a small frame of thousands of tiny requests would take many times what it is charged for.
      */
     public static final int REQUEST_HEAP_BYTES = 512;
 
@@ -30,7 +30,8 @@ public final class FrameLease {
     }
 
     /**
-     * Takes the memory of a frame from the budget; null when there is not as much left, or the caller has used up its share.
+     * Takes the memory of a frame from the budget; null when there is not as much left, or the caller has used up its
+     * share.
      *
      * @param frameBytes length of the frame
      * @param requests number of requests in it, 1 or more

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads a {@code ClientFrame}, or the request of an {@code ExecuteRequest}: headers into objects, bodies by reference.
  *
- * <p>A frame is read as a whole before any of its requests is acted upon, so a malformed one has no effect at all. Unknown
- * fields are skipped: later releases may add some.
+ * <p>A frame is read as a whole before any of its requests is acted upon, so a malformed one has no effect at all.
+ * Unknown fields are skipped: later releases may add some.
  */
 public final class FrameReader {
     /** {@code ClientFrame} and {@code ExecuteRequest}. */

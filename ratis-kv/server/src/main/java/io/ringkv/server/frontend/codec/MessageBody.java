@@ -63,7 +63,8 @@ import org.jspecify.annotations.Nullable;
  * @param message the operation
  * @param keys what it uses
  * @param tokens the tokens of its keys or leases; none if it never depends on which tokens the shard owns
- * @param routedByToken whether it must be refused unless the shard owns the tokens. Otherwise it is addressed to a shard
+ * @param routedByToken whether it must be refused unless the shard owns the tokens. Otherwise it is addressed to a
+ *     shard
  * @param shards other shards that this one would have to reach
  * @param grows whether it may increase the amount of stored data
  */

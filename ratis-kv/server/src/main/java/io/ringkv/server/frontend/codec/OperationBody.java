@@ -91,7 +91,9 @@ public final class OperationBody {
         return true;
     }
 
-    /** The body of an operation that is not read in place. It has tokens here, but no keys. Null for other operations. */
+    /**
+     * The body of an operation that is not read in place. It has tokens here, but no keys. Null for other operations.
+     */
     public @Nullable MessageBody parsed() {
         return parsed;
     }

@@ -5,9 +5,11 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.server.batch.DelayTimer;
 
 /**
- * Makes the reads of backups rest as the {@link CpuPressure} demands. They wait on a timer, so that no read thread is held. Thread-safe.
+ * Makes the reads of backups rest as the {@link CpuPressure} demands. They wait on a timer, so that no read thread is
+ * held. Thread-safe.
  *
- * <p>Invariant: a read waits for at most {@link #WAIT_NANOS_MAX} and a quarter of its remaining time, so a backup always advances.
+ * <p>Invariant: a read waits for at most {@link #WAIT_NANOS_MAX} and a quarter of its remaining time, so a backup
+ * always advances.
  */
 final class BackgroundReads {
     private static final long WAIT_NANOS_MAX = 500_000_000;

@@ -10,8 +10,9 @@ public interface Freshness {
     Freshness UNKNOWN = (replica, revision) -> OptionalLong.empty();
 
     /**
-     * A reading of the server's clock such that the replica's state of this revision, and each later one, holds everything
-     * that was committed before it; empty when there is no proof of any. Called by any thread; must not block.
+     * A reading of the server's clock such that the replica's state of this revision, and each later one, holds
+     * everything that was committed before it; empty when there is no proof of any. Called by any thread; must not
+     * block.
      */
     OptionalLong freshAtNanos(ShardReplica replica, long revision);
 }

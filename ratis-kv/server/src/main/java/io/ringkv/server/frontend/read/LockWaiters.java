@@ -13,11 +13,11 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients that wait for the distributed locks of one shard; see AWAIT_LOCK in history.proto. Has no clock and is not
- * thread-safe.
+ * The clients that wait for the distributed locks of one shard; see AWAIT_LOCK in history.proto. Has no clock and is
+ * not thread-safe.
  *
- * <p>Invariant: only the waiter with the lowest ticket reads the key, and it is executed again after each change of the key
- * or of the queue's head. Mutual exclusion does not depend on this class.
+ * <p>Invariant: only the waiter with the lowest ticket reads the key, and it is executed again after each change of the
+ * key or of the queue's head. Mutual exclusion does not depend on this class.
  */
 final class LockWaiters {
     static final int WAITERS_MAX = 100_000;
@@ -92,7 +92,9 @@ final class LockWaiters {
         return queues.isEmpty();
     }
 
-    /** Call it before each execution of a poll. Sets {@code isFirst}, or returns false if there are too many waiters. */
+    /**
+     * Call it before each execution of a poll. Sets {@code isFirst}, or returns false if there are too many waiters.
+     */
     boolean join(Poll poll, long nowNanos) {
         ByteString key = poll.operation.getKey();
         KeyQueue queue = queues.get(key);

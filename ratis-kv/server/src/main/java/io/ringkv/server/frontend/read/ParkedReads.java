@@ -24,8 +24,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Holds back the reads that a later entry can answer better: session reads whose revision the replica lacks, reads that
- * have met a transaction's lock, watches that have found no change, and waiters for a distributed lock. A parked read is
- * simply executed again, so waking too many is harmless.
+ * have met a transaction's lock, watches that have found no change, and waiters for a distributed lock. A parked read
+ * is simply executed again, so waking too many is harmless.
  *
  * <p>Thread-safe; {@link #sweep} must be called every few hundred milliseconds while reads wait.
  */
@@ -45,8 +45,8 @@ final class ParkedReads {
     }
 
     /**
-     * Serves a session read once the replica has its revision. It waits only briefly, whatever its deadline: a replica that
-     * lags by more may lag for a long time, while others can serve the read.
+     * Serves a session read once the replica has its revision. It waits only briefly, whatever its deadline: a replica
+     * that lags by more may lag for a long time, while others can serve the read.
      */
     void awaitRevision(ReadRequest read) {
         if (read.hasRevision()) {

@@ -26,7 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Establishes a staleness bound for each replica of this server: at each {@link #tick} if it serves stale reads, and otherwise in turn.
+ * Establishes a staleness bound for each replica of this server: at each {@link #tick} if it serves stale reads, and
+ * otherwise in turn.
  *
  * <p>The argument: at time t this server asks the leader for the shard's revision by a linearizable read. The answer R
  * covers everything that was committed before t. So once the replica here has applied revision R, its state lacks

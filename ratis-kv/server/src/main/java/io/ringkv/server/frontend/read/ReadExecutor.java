@@ -37,9 +37,9 @@ import org.slf4j.LoggerFactory;
  *   <li>Stale: at once, on any replica.
  * </ul>
  *
- * <p>The thread that releases a read, usually an event loop, must not wait for the disk. It answers small reads whose records are
- * on the heap or in the page cache, and passes all others to a {@link ReadQueue}.
- * While a client is not reading its results, no further read is executed for it.
+ * <p>The thread that releases a read, usually an event loop, must not wait for the disk. It answers small reads whose
+ * records are on the heap or in the page cache, and passes all others to a {@link ReadQueue}. While a client is not
+ * reading its results, no further read is executed for it.
  *
  * <p>A read may be executed later than it was confirmed: what it then sees is at least what was committed before it
  * began, and all of it is committed.

@@ -194,8 +194,8 @@ final class StoreRead {
     }
 
     /**
-     * A read of one key looks at its lock first and at its record second. It waits only for the first part that it meets: a
-     * later one was prepared after the read began, so the read may be ordered before it.
+     * A read of one key looks at its lock first and at its record second. It waits only for the first part that it
+     * meets: a later one was prepared after the read began, so the read may be ordered before it.
      */
     private static void checkLock(ReadRequest read, byte[] dataKey) {
         TransactionTable.Lock lock = read.reader().summary().transactions().lockOf(dataKey);

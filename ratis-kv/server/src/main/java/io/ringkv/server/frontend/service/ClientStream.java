@@ -298,7 +298,10 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         }
     }
 
-    /** Ends a stream beyond its user's share, and an idle one whose user was deleted. Runs on ticks, because signing in takes time. */
+    /**
+     * Ends a stream beyond its user's share, and an idle one whose user was deleted. Runs on ticks, because signing in
+     * takes time.
+     */
     private void checkShare() {
         if (!open || caller == null) {
             return;

@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the requests of keyspaces wait as the {@linkplain Admission#atShards shares at the shards} decide. Thread-safe. */
+/**
+ * Makes the requests of keyspaces wait as the {@linkplain Admission#atShards shares at the shards} decide. Thread-safe.
+ */
 final class KeyspaceTurns {
     private static final Logger LOG = LoggerFactory.getLogger(KeyspaceTurns.class);
 

@@ -48,8 +48,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The {@code Kv} gRPC service of one server.
  *
- * <p>Its owner must call {@link #tick} every heartbeat interval, {@link #sweepIn} once, and
- * {@link #ringEpochChanged} when the shard map changes. Thread-safe.
+ * <p>Its owner must call {@link #tick} every heartbeat interval, {@link #sweepIn} once, and {@link #ringEpochChanged}
+ * when the shard map changes. Thread-safe.
  */
 public final class KvService {
     /** Without requests, a sweep only recounts the sessions and forgets closed replicas. */
@@ -194,7 +194,9 @@ public final class KvService {
         streams.tick(dispatcher.context());
     }
 
-    /** Has {@link #sweep} run in the lane, at the sweep interval while any request is unanswered, and rarely otherwise. */
+    /**
+     * Has {@link #sweep} run in the lane, at the sweep interval while any request is unanswered, and rarely otherwise.
+     */
     public void sweepIn(Scheduler.Lane lane) {
         int sweepMillis = dispatcher.context().settings().sweepMillis();
         Runnable sweepAndContinue = () -> {

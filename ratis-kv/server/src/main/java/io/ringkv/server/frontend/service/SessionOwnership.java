@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * under the same id (see {@link SessionIds}). The log has no field for the sender, so the leader checks it before it
  * proposes.
  *
- * <p>The sender is the client id in the request or, failing that, the one in the stream's hello. The Java client derives
- * its id on each shard from the latter and keeps the first 8 bytes, so only those are compared.
+ * <p>The sender is the client id in the request or, failing that, the one in the stream's hello. The Java client
+ * derives its id on each shard from the latter and keeps the first 8 bytes, so only those are compared.
  *
  * <p>An instance belongs to one stream and is confined to its event loop.
  */

@@ -23,7 +23,10 @@ import io.ringkv.store.disk.DiskWatch;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Fills in the fields of a write that the leader cannot take from the client: who has sent it, and how much room the disk has for history. */
+/**
+ * Fills in the fields of a write that the leader cannot take from the client: who has sent it, and how much room the
+ * disk has for history.
+ */
 public final class LeaderFields {
     private LeaderFields() {}
 

@@ -22,10 +22,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the leases that a write depends on before the leader proposes it: those that it attaches, and those of the locks that
- * guard it. The state machine cannot, because a lease may belong to another shard. Thread-safe.
+ * Checks the leases that a write depends on before the leader proposes it: those that it attaches, and those of the
+ * locks that guard it. The state machine cannot, because a lease may belong to another shard. Thread-safe.
  *
- * <p>Invariant: a write that arrives after a lease has ended does not pass, because the lookup is linearizable and starts later.
+ * <p>Invariant: a write that arrives after a lease has ended does not pass, because the lookup is linearizable and
+ * starts later.
  */
 public final class LeaseCheck {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -39,7 +40,10 @@ public final class LeaseCheck {
         this.storeReads = MoreExecutors.newSequentialExecutor(threads);
     }
 
-    /** Completes with OK, LOCK_LOST or LEASE_ENDED, or fails if a lease cannot be read. Null if there is nothing to check. */
+    /**
+     * Completes with OK, LOCK_LOST or LEASE_ENDED, or fails if a lease cannot be read. Null if there is nothing to
+     * check.
+     */
     @Nullable
     CompletableFuture<ErrorCode> start(MessageBody body, ShardReader reader) {
         List<TxnCheck> guards = body.checks().stream()

@@ -34,7 +34,9 @@ final class RequestKeys {
                         || !parsed.keys().ranges().isEmpty();
     }
 
-    /** Whether it is a commit that must not wait: its reads would be stale by its turn, or it has locks on other shards. */
+    /**
+     * Whether it is a commit that must not wait: its reads would be stale by its turn, or it has locks on other shards.
+     */
     static boolean isOptimistic(Opcode type, OperationBody body) {
         MessageBody parsed = body.parsed();
         return type != Opcode.IDEMPOTENT
@@ -70,10 +72,12 @@ final class RequestKeys {
     }
 
     /**
-     * How long a new part is left to its living client. The client may have given it up, and its ABORT may have been lost or have come
-     * first. A hold for the transaction's whole timeout would then starve the next attempt, which waits for the part.
+     * How long a new part is left to its living client. The client may have given it up, and its ABORT may have been
+     * lost or have come first. A hold for the transaction's whole timeout would then starve the next attempt, which
+     * waits for the part.
      *
-     * @param budgetLeftMillis until the deadline of the PREPARE, which is far only for a transaction that may be slow on the wire
+     * @param budgetLeftMillis until the deadline of the PREPARE, which is far only for a transaction that may be slow
+     *     on the wire
      */
     static long partHoldMillis(PrepareOp prepare, long askedMillis, long budgetLeftMillis) {
         // A part with a span delays all writers of a prefix.
@@ -81,7 +85,10 @@ final class RequestKeys {
                 askedMillis, Math.max(Limits.MAX_CLAIM_MILLIS, prepare.getSpansCount() > 0 ? 0 : budgetLeftMillis));
     }
 
-    /** Returns a number that the attempts of a transaction share: a hash of where it scanned, or else of the keys that it read, or else of all. */
+    /**
+     * Returns a number that the attempts of a transaction share: a hash of where it scanned, or else of the keys that
+     * it read, or else of all.
+     */
     static long fingerprint(OperationBody body) {
         LockSet used = of(body, true, null);
         if (!used.spans().isEmpty()) {

@@ -34,10 +34,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An admitted client write on its way through the lease check and the lock queue to the batcher. One thread handles it at a time.
+ * An admitted client write on its way through the lease check and the lock queue to the batcher. One thread handles it
+ * at a time.
  *
- * <p>Invariant: a write with a sequence number gets a final answer only from the log. The leader cannot know whether an earlier
- * attempt was applied, so it logs a rejection in place of a write that it refuses for good.
+ * <p>Invariant: a write with a sequence number gets a final answer only from the log. The leader cannot know whether an
+ * earlier attempt was applied, so it logs a rejection in place of a write that it refuses for good.
  */
 public final class WriteRequest {
     static final Refusal STILL_LOCKED =

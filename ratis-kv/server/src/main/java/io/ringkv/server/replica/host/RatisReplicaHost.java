@@ -77,8 +77,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Hosts all replicas of this server on one RaftServer.
  *
- * <p>Regardless of the number of replicas, it uses one lane for periodic checks and up to four control threads, which open and
- * close replicas and execute instructions. Their queue is bounded by the number of replicas.
+ * <p>Regardless of the number of replicas, it uses one lane for periodic checks and up to four control threads, which
+ * open and close replicas and execute instructions. Their queue is bounded by the number of replicas.
  */
 public final class RatisReplicaHost implements ReplicaHost {
     private static final Logger LOG = LoggerFactory.getLogger(RatisReplicaHost.class);
@@ -209,8 +209,8 @@ public final class RatisReplicaHost implements ReplicaHost {
     /**
      * Starts the RaftServer and opens, in the background, all replicas this server is a member of.
      *
-     * @throws RingKvException if the port is in use, the settings contradict each other, or the data directory cannot be
-     *     used
+     * @throws RingKvException if the port is in use, the settings contradict each other, or the data directory cannot
+     *     be used
      */
     public static RatisReplicaHost start(ReplicaHostConfig config, Scheduler scheduler, MeterRegistry meters) {
         return start(config, scheduler, meters, DiskSteps.UNWATCHED);

@@ -27,12 +27,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the half of a shard that a split is about to give away, and keeps the copy up to date until the child is created from
- * it. Without a usable copy, the child is created from a new one after the split. If the copy cannot be written, that would fail
- * too, so the failure is reported and the manager undoes the split. So is a copy that falls behind, if the manager requires one.
+ * Copies the half of a shard that a split is about to give away, and keeps the copy up to date until the child is
+ * created from it. Without a usable copy, the child is created from a new one after the split. If the copy cannot be
+ * written, that would fail too, so the failure is reported and the manager undoes the split. So is a copy that falls
+ * behind, if the manager requires one.
  *
- * <p>A cluster runs one split at a time, so a server has at most one copy. It lies in the child's store directory, which a
- * restart deletes. Thread-safe.
+ * <p>A cluster runs one split at a time, so a server has at most one copy. It lies in the child's store directory,
+ * which a restart deletes. Thread-safe.
  */
 public final class CopyHalfAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(CopyHalfAction.class);
@@ -100,7 +101,10 @@ public final class CopyHalfAction implements InstructionAction {
         return EXECUTED;
     }
 
-    /** Repeats while the copy gains on the writers, who may change more than {@link #READY_KEYS} between two instructions. */
+    /**
+     * Repeats while the copy gains on the writers, who may change more than {@link #READY_KEYS} between two
+     * instructions.
+     */
     private static int catchUp(ChildCopy copy) throws IOException {
         int behind = copy.catchUp();
         for (int before = Integer.MAX_VALUE; behind > READY_KEYS && behind < before; ) {
@@ -206,8 +210,8 @@ public final class CopyHalfAction implements InstructionAction {
     }
 
     /**
-     * Ends the running copy for this group. An instruction calls this before it deletes or
-     * reuses the group's store directory; discarding the copy later would delete the files of the new replica.
+     * Ends the running copy for this group. An instruction calls this before it deletes or reuses the group's store
+     * directory; discarding the copy later would delete the files of the new replica.
      */
     void forget(GroupId group) {
         discard(group);

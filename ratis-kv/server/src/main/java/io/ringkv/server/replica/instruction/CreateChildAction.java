@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Creates one of the first replicas of a split's child from this server's replica of the parent.
  *
- * <p>The steps, any of which may be the last before a crash: record PREPARED in the ledger; write the snapshot; create the
- * directory with it, atomically; record MEMBER; open the group. A group that the ledger knows in any other state is never
- * created again, because its replica may have acknowledged entries.
+ * <p>The steps, any of which may be the last before a crash: record PREPARED in the ledger; write the snapshot; create
+ * the directory with it, atomically; record MEMBER; open the group. A group that the ledger knows in any other state is
+ * never created again, because its replica may have acknowledged entries.
  */
 public final class CreateChildAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(CreateChildAction.class);

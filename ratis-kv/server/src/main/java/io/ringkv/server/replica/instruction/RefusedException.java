@@ -7,9 +7,7 @@ final class RefusedException extends Exception {
     private final boolean stale;
     private boolean repeated;
 
-    /**
-     * @param stale whether the instruction was merely superseded by a newer one, which need not be reported
-     */
+    /** @param stale whether the instruction was merely superseded by a newer one, which need not be reported */
     RefusedException(String message, boolean stale) {
         super(message);
         this.stale = stale;

@@ -13,7 +13,9 @@ import org.slf4j.LoggerFactory;
 public final class SetLevelAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(SetLevelAction.class);
 
-    /** After this timeout the entry's outcome is left unknown. The manager repeats the instruction, which is harmless. */
+    /**
+     * After this timeout the entry's outcome is left unknown. The manager repeats the instruction, which is harmless.
+     */
     private static final long TIMEOUT_MILLIS = 5_000;
 
     private final LocalLeaderLookup leaders;

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits the beginning or the end of a split to the log of a shard that this server leads. The state machine checks every
- * condition, and the manager repeats the instruction until a report shows its effect.
+ * Commits the beginning or the end of a split to the log of a shard that this server leads. The state machine checks
+ * every condition, and the manager repeats the instruction until a report shows its effect.
  */
 public final class SplitAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(SplitAction.class);

@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Encodes and decodes the ledger file. The format is big-endian: magic "RKLG", format (u16), flags (u16: 1 = stopped
  * cleanly), manager term (i64), boot id (text), number of entries (i32), the entries in order of their groups, and a
  * CRC-32C of all bytes before it. An entry: shard, incarnation (i32), group (16 bytes), state (u8), level (i32),
- * replica epoch, manager term, range start, range end, range epoch, committed floor (i64), reason (text). From feature level 2, 128 is added to the state if a restore revision (i64) follows the reason. A text:
- * length in bytes (u16), UTF-8.
+ * replica epoch, manager term, range start, range end, range epoch, committed floor (i64), reason (text). From feature
+ * level 2, 128 is added to the state if a restore revision (i64) follows the reason. A text: length in bytes (u16),
+ * UTF-8.
  *
  * <p>Any truncation or flipped bit is detected. An unknown format is rejected.
  */
@@ -78,9 +79,7 @@ final class LedgerCodec {
         out.putShort((short) text.length).put(text);
     }
 
-    /**
-     * @throws LedgerDamagedException if the bytes are truncated or corrupt, or of another format
-     */
+    /** @throws LedgerDamagedException if the bytes are truncated or corrupt, or of another format */
     static Ledger decode(byte[] bytes) throws LedgerDamagedException {
         int end = bytes.length - CRC_BYTES;
         if (end < HEADER_BYTES) {

@@ -109,7 +109,9 @@ public final class ReplicaLedger {
         return changed;
     }
 
-    /** Names what only a newer release can have written to a ledger file; null if there is nothing, or it is damaged. */
+    /**
+     * Names what only a newer release can have written to a ledger file; null if there is nothing, or it is damaged.
+     */
     public static @Nullable String newerPart(Path file) throws IOException {
         return LedgerCodec.newerPart(Files.readAllBytes(file));
     }

@@ -45,8 +45,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Pins what the server derives from the keys of each operation. In {@code operation-keys.txt}, a line with an opcode and a
- * body is followed by indented lines with the results. {@code -Dringkv.golden.record} rewrites those.
+ * Pins what the server derives from the keys of each operation. In {@code operation-keys.txt}, a line with an opcode
+ * and a body is followed by indented lines with the results. {@code -Dringkv.golden.record} rewrites those.
  */
 class OperationKeysTest {
 

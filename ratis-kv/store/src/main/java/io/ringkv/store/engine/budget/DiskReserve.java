@@ -11,7 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Denies spare snapshots and merges that may not fit on the disk, because one that fails halfway uses up space that the log needs. Thread-safe.
+ * Denies spare snapshots and merges that may not fit on the disk, because one that fails halfway uses up space that the
+ * log needs. Thread-safe.
  */
 public final class DiskReserve implements Merger.SpaceCheck {
     private static final Logger LOG = LoggerFactory.getLogger(DiskReserve.class);
@@ -19,7 +20,10 @@ public final class DiskReserve implements Merger.SpaceCheck {
     /** Space needed for a merge, as a multiple of its records: the file with its overhead, and concurrent writes. */
     private static final double ROOM_FOR_MERGE = 1.5;
 
-    /** A merge that may use the reserve leaves this part of it, which is enough for the flush of the snapshot that follows. */
+    /**
+     * A merge that may use the reserve leaves this part of it, which is enough for the flush of the snapshot that
+     * follows.
+     */
     private static final int KEPT_FRACTION = 4;
 
     /** The disk has too little free space for a snapshot or a new store. */
@@ -34,7 +38,10 @@ public final class DiskReserve implements Merger.SpaceCheck {
     private final DiskSpace space;
     private final long reserveBytes;
 
-    /** Guava's type, because its Android flavor, which gRPC brings into applications, does not implement that of the JDK. */
+    /**
+     * Guava's type, because its Android flavor, which gRPC brings into applications, does not implement that of the
+     * JDK.
+     */
     private final Supplier<Long> recentRoom = Suppliers.memoizeWithExpiration(this::room, 1, TimeUnit.SECONDS);
 
     private volatile boolean waitsForRoom;
@@ -54,7 +61,10 @@ public final class DiskReserve implements Merger.SpaceCheck {
         this.reserveBytes = reserveBytes;
     }
 
-    /** Refuses a spare snapshot of about this size unless the disk has room for it. A linked one writes little, and needs no check. */
+    /**
+     * Refuses a spare snapshot of about this size unless the disk has room for it. A linked one writes little, and
+     * needs no check.
+     */
     public void requireForSpare(long bytes) throws NoSpaceException {
         long free = space.freeBytes();
         boolean lacksRoom = room() < bytes;

@@ -25,8 +25,8 @@ public final class EngineServices {
 
     /**
      * @param stores creates the stores
-     * @param background runs one snapshot, one flush and one merge at a time, for all engines. An engine's tasks end soon after it is
-     *     closed
+     * @param background runs one snapshot, one flush and one merge at a time, for all engines. An engine's tasks end
+     *     soon after it is closed
      * @param reserve the disk space that snapshots and merges must leave
      * @param budget the heap that all write buffers share
      * @param settings engine limits

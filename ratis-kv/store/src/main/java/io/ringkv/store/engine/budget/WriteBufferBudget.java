@@ -15,9 +15,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntToLongFunction;
 
 /**
- * The heap that the write buffers of all replicas of one server may use together. From two thirds on, a background task flushes the
- * largest buffers. Beyond the budget, a replica does that itself before it applies an entry, so each exceeds it by at most one entry.
- * Thread-safe.
+ * The heap that the write buffers of all replicas of one server may use together. From two thirds on, a background task
+ * flushes the largest buffers. Beyond the budget, a replica does that itself before it applies an entry, so each
+ * exceeds it by at most one entry. Thread-safe.
  */
 public final class WriteBufferBudget {
     /** Bounds the time to grow the hash table of a buffer, and to flush it on closing. */
@@ -86,7 +86,10 @@ public final class WriteBufferBudget {
         return usedBytes() > limitBytes() || writer.store().bufferedBytes() > REPLICA_BYTES_MAX;
     }
 
-    /** Flushes on this thread, or waits for the flush that is running. A replica that cannot flush fails, which frees its buffers. */
+    /**
+     * Flushes on this thread, or waits for the flush that is running. A replica that cannot flush fails, which frees
+     * its buffers.
+     */
     public void makeRoom(User writer) {
         while (isFull(writer) && !writer.isClosed()) {
             largest().ifPresent(store -> store.freeBuffers(() -> isFull(writer), true));

@@ -20,7 +20,8 @@ public final class MergedCursor implements StoreCursor {
     /**
      * Merges cursors that have not been moved yet.
      *
-     * @param end the first key that is not wanted, so that the tombstones from there on need not be skipped; null for none
+     * @param end the first key that is not wanted, so that the tombstones from there on need not be skipped; null for
+     *     none
      */
     public MergedCursor(List<StoreCursor> layers, byte @Nullable [] end, boolean keepsTombstones) {
         this(layers, end, keepsTombstones, false);

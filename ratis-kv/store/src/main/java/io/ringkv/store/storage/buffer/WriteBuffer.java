@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * nothing unless the record has grown. Only new keys pay for the sorted index. Memory is never reused for other keys:
  * the owner drops the whole buffer instead.
  *
- * <p>One writer at a time and any number of readers. Cursors are weakly consistent: they see every key that is there all the time.
+ * <p>One writer at a time and any number of readers. Cursors are weakly consistent: they see every key that is there
+ * all the time.
  */
 public final class WriteBuffer {
 

@@ -5,7 +5,10 @@ import java.util.Arrays;
 import org.mapdb.DataIO;
 import org.mapdb.DataOutput2;
 
-/** A node of a table's tree. It has entries (u16 key length, key, value), a u16 offset for each, and their number as a u16. */
+/**
+ * A node of a table's tree. It has entries (u16 key length, key, value), a u16 offset for each, and their number as a
+ * u16.
+ */
 final class Block {
     private final byte[] bytes;
     private final int length;
@@ -108,7 +111,9 @@ final class Block {
             return lastKey;
         }
 
-        /** Starts an empty block. The result shares this builder's array, and is valid until the next entry is added. */
+        /**
+         * Starts an empty block. The result shares this builder's array, and is valid until the next entry is added.
+         */
         Block build() throws IOException {
             entries.write(offsets.buf, 0, offsets.pos);
             entries.writeShort(count());

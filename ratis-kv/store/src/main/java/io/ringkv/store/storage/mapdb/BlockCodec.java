@@ -13,10 +13,11 @@ import org.mapdb.DataOutput2;
 import org.mapdb.Serializer;
 
 /**
- * Stores a {@link Block} as one MapDB record: its bytes, plain or compressed with LZ4, and a checksum. docs/internals/formats.md has the layout.
+ * Stores a {@link Block} as one MapDB record: its bytes, plain or compressed with LZ4, and a checksum.
+ * docs/internals/formats.md has the layout.
  *
- * <p>Invariant: no byte is interpreted or decompressed before the checksum is verified. The checksum includes the record id, so it also
- * detects a damaged pointer to another intact block.
+ * <p>Invariant: no byte is interpreted or decompressed before the checksum is verified. The checksum includes the
+ * record id, so it also detects a damaged pointer to another intact block.
  */
 final class BlockCodec implements Serializer<Block> {
     private static final int SPREAD = 0x9e3779b9;
@@ -30,10 +31,16 @@ final class BlockCodec implements Serializer<Block> {
     /** Every read pays for decompression, so a block must shrink by this part of its size at least. */
     private static final int SAVING_DIVISOR = 8;
 
-    /** Compressing needs a second array of the block's size. A small heap has no room for that beside the 10 MiB value of a keyspace. */
+    /**
+     * Compressing needs a second array of the block's size. A small heap has no room for that beside the 10 MiB value
+     * of a keyspace.
+     */
     private static final int COMPRESSED_BYTES_MAX = 2 << 20;
 
-    /** Loaded with the first compressed block. Without a native library, as with a {@code noexec} temporary directory, it runs in Java. */
+    /**
+     * Loaded with the first compressed block. Without a native library, as with a {@code noexec} temporary directory,
+     * it runs in Java.
+     */
     private static final class Lz4 {
         static final LZ4Compressor COMPRESSOR = LZ4Factory.fastestInstance().fastCompressor();
         static final LZ4SafeDecompressor DECOMPRESSOR =

@@ -11,9 +11,9 @@ import org.mapdb.DBException;
 import org.mapdb.DataIO;
 
 /**
- * The file of a table while it is written, behind a few pages on the heap. MapDB's own volumes either make a system call for every number, or
- * map the file. A write to a mapping can wait for a busy disk in a page fault, and a garbage collection then stops the whole process until it
- * ends. Not thread-safe.
+ * The file of a table while it is written, behind a few pages on the heap. MapDB's own volumes either make a system
+ * call for every number, or map the file. A write to a mapping can wait for a busy disk in a page fault, and a garbage
+ * collection then stops the whole process until it ends. Not thread-safe.
  */
 final class BufferedVolume extends TableVolume {
     /** Offsets are shifted, because the C1 JIT compiler calls into the JVM to divide a long. */

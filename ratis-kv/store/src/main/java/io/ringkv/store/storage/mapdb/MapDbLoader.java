@@ -21,7 +21,10 @@ import org.mapdb.Store;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes a {@link MapDbStore} from keys in ascending order. It keeps the last block of each level in memory. Not thread-safe. */
+/**
+ * Writes a {@link MapDbStore} from keys in ascending order. It keeps the last block of each level in memory. Not
+ * thread-safe.
+ */
 final class MapDbLoader implements StoreProvider.Loader {
     private static final Logger LOG = LoggerFactory.getLogger(MapDbLoader.class);
 
@@ -34,7 +37,10 @@ final class MapDbLoader implements StoreProvider.Loader {
     /** A compressed leaf should take no more than this, so that a lookup reads at most two pages of the disk. */
     private static final int STORED_LEAF_BYTES = 4_000;
 
-    /** After this many blocks in a row that have not shrunk, only one in as many is tried, so that such data costs little CPU time. */
+    /**
+     * After this many blocks in a row that have not shrunk, only one in as many is tried, so that such data costs
+     * little CPU time.
+     */
     private static final int FUTILE_BLOCKS = 8;
 
     /** Inner blocks are mostly cached. One that is not costs at least a page of the disk anyway. */

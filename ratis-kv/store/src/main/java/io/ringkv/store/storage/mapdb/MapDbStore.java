@@ -9,9 +9,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a MapDB file that {@link MapDbLoader} has written. Its {@link Block}s form a B-tree, in which an inner block has the last key
- * and the record id of each child. Inner blocks and the pages of the Bloom filter are read when they are needed, and kept in the
- * {@link IndexCache}. docs/internals/formats.md specifies the first record, which says where they are.
+ * Reads a MapDB file that {@link MapDbLoader} has written. Its {@link Block}s form a B-tree, in which an inner block
+ * has the last key and the record id of each child. Inner blocks and the pages of the Bloom filter are read when they
+ * are needed, and kept in the {@link IndexCache}. docs/internals/formats.md specifies the first record, which says
+ * where they are.
  */
 final class MapDbStore implements ShardStore {
     static final long HEAD = 1;
@@ -20,7 +21,10 @@ final class MapDbStore implements ShardStore {
     /** Follows the height in the head of a table that may have compressed blocks. */
     static final byte LZ4 = 1;
 
-    /** In the first entry of the head, the first key follows the root's id, the filter's first id and its number of words. */
+    /**
+     * In the first entry of the head, the first key follows the root's id, the filter's first id and its number of
+     * words.
+     */
     private static final int FIRST_KEY_AT = 3 * Long.BYTES;
 
     /** An inner block, with those of its children that are cached inner blocks too. */

@@ -38,7 +38,10 @@ public final class MapDbStoreProvider implements StoreProvider {
         return open(file, new IndexCache(1 << 20), true);
     }
 
-    /** For fault injection: where the stored bytes of the block with a key's record begin in a table; -1 if the table lacks the key. */
+    /**
+     * For fault injection: where the stored bytes of the block with a key's record begin in a table; -1 if the table
+     * lacks the key.
+     */
     public static long offsetOfBlock(Path file, byte[] key) throws IOException {
         MapDbStore store = open(file, new IndexCache(1 << 20), false);
         try {

@@ -16,10 +16,12 @@ import org.mapdb.DataIO;
 import org.mapdb.Store;
 
 /**
- * Lets MapDB read a finished table. MapDB's own volumes do not suit a file that is not in memory: a page fault in a mapping reads far ahead,
- * and keeps the thread from reaching a safepoint of the garbage collector. Nor can they tell whether a read would wait. Thread-safe.
+ * Lets MapDB read a finished table. MapDB's own volumes do not suit a file that is not in memory: a page fault in a
+ * mapping reads far ahead, and keeps the thread from reaching a safepoint of the garbage collector. Nor can they tell
+ * whether a read would wait. Thread-safe.
  *
- * <p>Invariant: damage to MapDB's index gives an error in bounded time and memory, and only for the records whose entries it has hit.
+ * <p>Invariant: damage to MapDB's index gives an error in bounded time and memory, and only for the records whose
+ * entries it has hit.
  */
 final class ReadVolume extends TableVolume {
     /** The unit in which MapDB's index is read and cached. */
@@ -28,10 +30,16 @@ final class ReadVolume extends TableVolume {
     /** Only the parts of the file that hold the index get slots in the cache. */
     private static final int REGION_BYTES = 1 << 20;
 
-    /** Ends a cycle in a damaged chain. MapDB makes two accesses per 64 KiB of a record, and no release writes more than 16 MiB. */
+    /**
+     * Ends a cycle in a damaged chain. MapDB makes two accesses per 64 KiB of a record, and no release writes more than
+     * 16 MiB.
+     */
     private static final int ACCESSES_PER_BLOCK_MAX = 2 * 256;
 
-    /** The same for opening, when MapDB reads its header of 32 KiB four bytes at a time, and then follows the chain of its index pages. */
+    /**
+     * The same for opening, when MapDB reads its header of 32 KiB four bytes at a time, and then follows the chain of
+     * its index pages.
+     */
     private static final int ACCESSES_TO_OPEN_MAX = 16_384;
 
     /** MapDB passes nothing from its caller to its volume, so the caller leaves the terms of its read here. */

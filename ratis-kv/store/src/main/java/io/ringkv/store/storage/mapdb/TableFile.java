@@ -22,15 +22,24 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.mapdb.volume.CleanerUtil;
 
-/** Reads the bytes of a finished table with {@code pread}, and can tell whether that would wait for the disk. Thread-safe. */
+/**
+ * Reads the bytes of a finished table with {@code pread}, and can tell whether that would wait for the disk.
+ * Thread-safe.
+ */
 final class TableFile {
-    /** Copying a larger block takes longer than handing the read to another thread, and delays the other connections of an event loop. */
+    /**
+     * Copying a larger block takes longer than handing the read to another thread, and delays the other connections of
+     * an event loop.
+     */
     static final int PAGE_CACHE_BYTES_MAX = 8 << 10;
 
     private final Path path;
     private final long size;
 
-    /** With a direct executor, this is a {@code pread} that an interrupt of the reader does not close, as it would a {@link FileChannel}. */
+    /**
+     * With a direct executor, this is a {@code pread} that an interrupt of the reader does not close, as it would a
+     * {@link FileChannel}.
+     */
     private final AsynchronousFileChannel channel;
 
     /** Only asked what is in the page cache ({@code mincore}), and never read. */
@@ -111,7 +120,10 @@ final class TableFile {
         }
     }
 
-    /** Serves consecutive blocks from one larger read. It starts with no readahead, so a short scan reads only its blocks. Not thread-safe. */
+    /**
+     * Serves consecutive blocks from one larger read. It starts with no readahead, so a short scan reads only its
+     * blocks. Not thread-safe.
+     */
     final class ReadAhead {
         private static final int BYTES_MAX = 64 << 10;
 

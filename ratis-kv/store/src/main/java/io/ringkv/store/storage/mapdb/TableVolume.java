@@ -21,9 +21,11 @@ abstract class TableVolume extends Volume {
     }
 
     /**
-     * Opens MapDB without its locks: one thread writes a file, and it never changes afterwards. The data directory has a file lock.
+     * Opens MapDB without its locks: one thread writes a file, and it never changes afterwards. The data directory has
+     * a file lock.
      *
-     * @param checksHeader whether to refuse a file whose header has a wrong checksum. Reads need almost nothing of the header.
+     * @param checksHeader whether to refuse a file whose header has a wrong checksum. Reads need almost nothing of the
+     *     header.
      */
     final Store openStore(boolean checksHeader) {
         return new StoreDirect(

@@ -65,7 +65,10 @@ final class UncachedFile implements Closeable {
         }
     }
 
-    /** Reads all that has not been read. A transfer sends the whole file, so a bad sector matters even where no record is. */
+    /**
+     * Reads all that has not been read. A transfer sends the whole file, so a bad sector matters even where no record
+     * is.
+     */
     void readRest() throws IOException {
         for (int number = 0; (long) number * WINDOW_BYTES < channel.size(); number++) {
             if (!visited.get(number)) {

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The open tables of a manifest, which may be damaged. They stay readable if their files are deleted. Not thread-safe.
  *
- * <p>Invariant: every record that it returns is the one at its log position. It leaves out a record that a damaged block may have replaced.
+ * <p>Invariant: every record that it returns is the one at its log position. It leaves out a record that a damaged
+ * block may have replaced.
  */
 public final class StoreCopy implements RepairSource, AutoCloseable {
     final Layers layers;
@@ -105,7 +106,10 @@ public final class StoreCopy implements RepairSource, AutoCloseable {
                         holes);
     }
 
-    /** The table whose damage may hide the newest entry of a key; null if there is none. A read must have passed the key. */
+    /**
+     * The table whose damage may hide the newest entry of a key; null if there is none. A read must have passed the
+     * key.
+     */
     @Nullable
     Table tableThatLost(byte[] key) {
         for (Run run : layers.runs) {

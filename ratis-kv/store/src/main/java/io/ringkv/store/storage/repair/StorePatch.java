@@ -20,7 +20,10 @@ import java.util.function.BiPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes the entries that make some runs equal to other copies of the records. It fetches only the ranges whose digests differ. Not thread-safe. */
+/**
+ * Writes the entries that make some runs equal to other copies of the records. It fetches only the ranges whose digests
+ * differ. Not thread-safe.
+ */
 final class StorePatch {
     private static final Logger LOG = LoggerFactory.getLogger(StorePatch.class);
 

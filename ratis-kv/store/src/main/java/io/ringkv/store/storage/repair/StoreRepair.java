@@ -38,11 +38,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Builds a store from a damaged one, which it only reads. It links the intact tables, rewrites what is readable of the others, and adds a
- * {@link StorePatch} with records from other copies. Used by one thread.
+ * Builds a store from a damaged one, which it only reads. It links the intact tables, rewrites what is readable of the
+ * others, and adds a {@link StorePatch} with records from other copies. Used by one thread.
  *
- * <p>Invariant: a repaired store has exactly the records at one log position. All of them are read, and must have the digest in that
- * position's manifest.
+ * <p>Invariant: a repaired store has exactly the records at one log position. All of them are read, and must have the
+ * digest in that position's manifest.
  */
 public final class StoreRepair implements AutoCloseable {
     private final StoredState stored;
@@ -144,8 +144,8 @@ public final class StoreRepair implements AutoCloseable {
     }
 
     /**
-     * Fills the holes from the copies at this store's log position. For what they lack, it tries each other copy, whose records are the right
-     * ones unless they have changed in between.
+     * Fills the holes from the copies at this store's log position. For what they lack, it tries each other copy, whose
+     * records are the right ones unless they have changed in between.
      *
      * @return whether the result is the store as it was before the damage
      */
@@ -168,7 +168,10 @@ public final class StoreRepair implements AutoCloseable {
         return false;
     }
 
-    /** Brings the store to the log position of other copies, and returns whether the result has the digest of their manifest. */
+    /**
+     * Brings the store to the log position of other copies, and returns whether the result has the digest of their
+     * manifest.
+     */
     public boolean tryMoveTo(StoredState manifest, List<RepairSource> copies) throws IOException {
         result = manifest;
         write(
@@ -178,8 +181,9 @@ public final class StoreRepair implements AutoCloseable {
     }
 
     /**
-     * Gives up what no copy at this log position has, and makes the counts and the digest agree with the rest. A key whose newest record
-     * may be lost is removed. A user's key gets the record of another copy instead, or its older record if a whole table is unreadable.
+     * Gives up what no copy at this log position has, and makes the counts and the digest agree with the rest. A key
+     * whose newest record may be lost is removed. A user's key gets the record of another copy instead, or its older
+     * record if a whole table is unreadable.
      *
      * @return the ranges that were given up; all records outside of them are right
      */

@@ -55,7 +55,9 @@ final class SnapshotFormat {
     /** Frame flag: ends its section; the payload holds the totals. */
     static final int FLAG_END = 2;
 
-    /** Marks a manifest, so that a build without tables refuses to start instead of taking it for a damaged snapshot. */
+    /**
+     * Marks a manifest, so that a build without tables refuses to start instead of taking it for a damaged snapshot.
+     */
     static final int HEADER_FLAG_TABLES = 2;
 
     private SnapshotFormat() {}

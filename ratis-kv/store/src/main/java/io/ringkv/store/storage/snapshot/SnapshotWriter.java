@@ -31,7 +31,9 @@ public final class SnapshotWriter {
 
     private static final int BYTES_PER_INDEX_BYTE = 1_024;
 
-    /** Syncing as it goes keeps the last sync short, which applies and the syncs of the Raft log may have to wait for. */
+    /**
+     * Syncing as it goes keeps the last sync short, which applies and the syncs of the Raft log may have to wait for.
+     */
     private static final long SYNC_EVERY_BYTES = 32L << 20;
 
     private final SnapshotContents contents;
@@ -46,9 +48,7 @@ public final class SnapshotWriter {
     private @Nullable VitalRecords vital;
     private List<TableList.Range> slices = List.of();
 
-    /**
-     * @param cancelled checked once per chunk; if it returns true, writing stops and leaves no file
-     */
+    /** @param cancelled checked once per chunk; if it returns true, writing stops and leaves no file */
     public SnapshotWriter(SnapshotContents contents, BooleanSupplier cancelled) {
         this.contents = contents;
         this.cancelled = cancelled;

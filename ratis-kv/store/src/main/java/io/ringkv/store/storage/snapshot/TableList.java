@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The section that makes a snapshot file a manifest: it names the tables that hold the records, and has what would otherwise be
- * counted while the records are read.
+ * The section that makes a snapshot file a manifest: it names the tables that hold the records, and has what would
+ * otherwise be counted while the records are read.
  *
  * @param tables newest first
  */

@@ -17,8 +17,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An optional section of a manifest, for the case that a block is damaged on all replicas. It repeats the records whose loss would cost far
- * more than that block, and tells what is lost with a transaction's records.
+ * An optional section of a manifest, for the case that a block is damaged on all replicas. It repeats the records whose
+ * loss would cost far more than that block, and tells what is lost with a transaction's records.
  *
  * @param records the control record and the descriptions of all keyspaces, in order
  * @param parts the number of prepared parts
@@ -30,7 +30,10 @@ public record VitalRecords(
         int parts,
         int commits,
         @Nullable List<byte[]> lockedKeys) {
-    /** Every flush and merge writes the section, so both lists are bounded. The descriptions of the 2000 keyspaces above which a shard is split fit. */
+    /**
+     * Every flush and merge writes the section, so both lists are bounded. The descriptions of the 2000 keyspaces above
+     * which a shard is split fit.
+     */
     private static final int BYTES_MAX = 512 << 10;
 
     /** Null below its feature level, and if the records are too large. */

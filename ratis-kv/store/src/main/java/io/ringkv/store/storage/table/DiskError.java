@@ -13,11 +13,17 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Classifies the failures of a store by the answer that they need. Java gives most errors of the operating system only as text. */
+/**
+ * Classifies the failures of a store by the answer that they need. Java gives most errors of the operating system only
+ * as text.
+ */
 public enum DiskError {
     /** The files are intact, and the operation is repeated when there is room. */
     FULL("No space left on device", translatedNoSpace(), "uota exceeded", "DISK_FULL: "),
-    /** The files are intact as far as is known, and the operation is repeated. This includes all errors that are not recognized. */
+    /**
+     * The files are intact as far as is known, and the operation is repeated. This includes all errors that are not
+     * recognized.
+     */
     TEMPORARY(
             "Too many open files",
             "Cannot allocate memory",
@@ -25,7 +31,10 @@ public enum DiskError {
             "Interrupted system call",
             "Read-only file system",
             "Stale file handle"),
-    /** The device has failed. A file that it cannot read is rewritten, and is kept until then, because the error may pass. */
+    /**
+     * The device has failed. A file that it cannot read is rewritten, and is kept until then, because the error may
+     * pass.
+     */
     DEVICE("Input/output error", "I/O error", "Bad message", "Structure needs cleaning"),
     /** A file is missing or has wrong bytes. It is rewritten. */
     CORRUPT;
@@ -98,7 +107,10 @@ public enum DiskError {
         return kind == DEVICE || kind == CORRUPT;
     }
 
-    /** Throws the failure of a read unless it {@linkplain #isDamage is damage}, so that the caller's work is repeated later. */
+    /**
+     * Throws the failure of a read unless it {@linkplain #isDamage is damage}, so that the caller's work is repeated
+     * later.
+     */
     public static void requireDamage(Exception failure) throws IOException {
         if (!isDamage(failure)) {
             throw failure instanceof IOException same ? same : new IOException(failure.getMessage(), failure);

@@ -5,11 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers key ranges in which a scan found only tombstones, so that later scans jump over them. A queue, whose consumer scans for the
- * first key and deletes it, thus needs no merge to stay fast. Thread-safe.
+ * Remembers key ranges in which a scan found only tombstones, so that later scans jump over them. A queue, whose
+ * consumer scans for the first key and deletes it, thus needs no merge to stay fast. Thread-safe.
  *
- * <p>Invariant: no known range has a record, except that of a put which has not returned yet. A scan announces its {@link Probe} before
- * it reads the range, and a put tells this class after it has changed the buffer. So the scan sees the record, or the put sees the probe.
+ * <p>Invariant: no known range has a record, except that of a put which has not returned yet. A scan announces its
+ * {@link Probe} before it reads the range, and a put tells this class after it has changed the buffer. So the scan sees
+ * the record, or the put sees the probe.
  */
 final class EmptyRanges {
     /** Each put is compared with all ranges, and their keys stay on the heap. */

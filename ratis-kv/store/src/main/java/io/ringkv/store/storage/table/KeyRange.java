@@ -28,7 +28,10 @@ public record KeyRange(byte[] from, byte[] end) {
         return Arrays.copyOf(key, key.length + 1);
     }
 
-    /** Names the range for an operator, in printable ASCII. Users' keys are quoted; other records are given in hexadecimal. */
+    /**
+     * Names the range for an operator, in printable ASCII. Users' keys are quoted; other records are given in
+     * hexadecimal.
+     */
     public String describe() {
         if (Arrays.equals(end, after(from))) {
             return describe(from);

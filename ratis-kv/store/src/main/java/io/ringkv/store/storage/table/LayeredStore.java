@@ -33,12 +33,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a replica. Writes go to a buffer, a flush turns frozen buffers into a new {@link Run} of tables, and the {@link Merger}
- * rewrites runs. One thread writes and freezes, one flushes and one merges at a time, and any number read.
+ * The records of a replica. Writes go to a buffer, a flush turns frozen buffers into a new {@link Run} of tables, and
+ * the {@link Merger} rewrites runs. One thread writes and freezes, one flushes and one merges at a time, and any number
+ * read.
  *
- * <p>Invariant: the tables that the manifest names hold exactly the records at its log position. A table is durable before the manifest
- * names it, the manifest is replaced atomically, and a table is deleted only afterwards. So a crash loses only buffers, whose entries are
- * in the log.
+ * <p>Invariant: the tables that the manifest names hold exactly the records at its log position. A table is durable
+ * before the manifest names it, the manifest is replaced atomically, and a table is deleted only afterwards. So a crash
+ * loses only buffers, whose entries are in the log.
  */
 public final class LayeredStore implements RecordSource {
     final StoreCounters counters;
@@ -63,12 +64,16 @@ public final class LayeredStore implements RecordSource {
     private volatile @Nullable Summary summary;
 
     /**
-     * Set when writing the manifest has failed, so that either the old or the new one may be on the disk. Both are valid. But a later merge
-     * would take its log position from that file and its tables from memory, and could pair a new position with old tables.
+     * Set when writing the manifest has failed, so that either the old or the new one may be on the disk. Both are
+     * valid. But a later merge would take its log position from that file and its tables from memory, and could pair a
+     * new position with old tables.
      */
     private @Nullable UncheckedIOException manifestFailure;
 
-    /** The highest size of the data, but no more than the tables have had at any time since. See {@link MergePolicy#isBehind}. */
+    /**
+     * The highest size of the data, but no more than the tables have had at any time since. See
+     * {@link MergePolicy#isBehind}.
+     */
     private volatile long peakLiveBytes;
 
     private volatile Layers layers;
@@ -137,8 +142,8 @@ public final class LayeredStore implements RecordSource {
     }
 
     /**
-     * Adds the tables of {@link #newInitialRun} to the oldest run, while the store is being built. Their keys must be above all that
-     * it has, and a flush must precede the next merge.
+     * Adds the tables of {@link #newInitialRun} to the oldest run, while the store is being built. Their keys must be
+     * above all that it has, and a flush must precede the next merge.
      */
     public void addInitialRun(RunWriter writer) throws IOException {
         Run added = writer.finish();
@@ -231,7 +236,10 @@ public final class LayeredStore implements RecordSource {
         }
     }
 
-    /** A cursor over the records in layers of this store. It jumps over ranges that are known to be empty in the newest state. */
+    /**
+     * A cursor over the records in layers of this store. It jumps over ranges that are known to be empty in the newest
+     * state.
+     */
     public StoreCursor cursor(Layers acquired, KeyRange range) {
         return cursor(acquired, range, false);
     }
@@ -244,7 +252,10 @@ public final class LayeredStore implements RecordSource {
         });
     }
 
-    /** Writes a record or tombstone. A key that never left the buffer needs no tombstone, which scans would have to skip. */
+    /**
+     * Writes a record or tombstone. A key that never left the buffer needs no tombstone, which scans would have to
+     * skip.
+     */
     public void put(byte[] key, byte[] record) {
         WriteBuffer buffer = layers.buffers.get(0);
         if (!ChangeSet.isTombstone(record)) {
@@ -280,7 +291,10 @@ public final class LayeredStore implements RecordSource {
         return files.hasHardLinks;
     }
 
-    /** Whether merges have fallen so far behind that writers must slow down. Never below feature level 4, whose merges are long. */
+    /**
+     * Whether merges have fallen so far behind that writers must slow down. Never below feature level 4, whose merges
+     * are long.
+     */
     public boolean areMergesBehind() {
         Summary state = summary;
         return state != null && state.policy.isBehind(layers.runs, Math.max(peakLiveBytes, state.liveBytes));
@@ -344,8 +358,8 @@ public final class LayeredStore implements RecordSource {
      * @param checkpoint the state at a freeze; no later one may have been flushed
      * @param later the result of that freeze
      * @param keepsBuffer whether the newest of them stays on the heap for lookups
-     * @param freesLog whether the log of these buffers is deleted next. Such a flush may use the reserve of the disk, and so may one of a
-     *     state that has not grown, because deletions free no space without it
+     * @param freesLog whether the log of these buffers is deleted next. Such a flush may use the reserve of the disk,
+     *     and so may one of a state that has not grown, because deletions free no space without it
      * @throws StoreException if a table is damaged
      */
     public void flush(Checkpoint checkpoint, WriteBuffer later, boolean keepsBuffer, boolean freesLog)
@@ -473,7 +487,10 @@ public final class LayeredStore implements RecordSource {
         }
     }
 
-    /** Writes a spare snapshot from the {@linkplain #acquireTables tables} of this checkpoint. Flushes and merges may go on meanwhile. */
+    /**
+     * Writes a spare snapshot from the {@linkplain #acquireTables tables} of this checkpoint. Flushes and merges may go
+     * on meanwhile.
+     */
     public void writeSpare(Checkpoint checkpoint, Layers tables, Path snapshot, BooleanSupplier isCancelled)
             throws IOException {
         SnapshotTables.writeSpare(
@@ -499,7 +516,10 @@ public final class LayeredStore implements RecordSource {
     /** A table that was found intact, and the size of its records. */
     public record Scrubbed(long number, long bytes) {}
 
-    /** {@linkplain TableFiles#scrub Scrubs} the table with the highest number below this one. Returns null if there is none. */
+    /**
+     * {@linkplain TableFiles#scrub Scrubs} the table with the highest number below this one. Returns null if there is
+     * none.
+     */
     public @Nullable Scrubbed scrubBelow(long number) throws IOException {
         Table table = layers.tables.stream()
                 .filter(each -> each.name().number() < number)
@@ -525,7 +545,10 @@ public final class LayeredStore implements RecordSource {
         exchange(old -> new Layers(old.buffers, null, old.runs, background));
     }
 
-    /** Leaves the manifest and its tables. No write, flush or merge may be running; readers that have acquired layers can finish. */
+    /**
+     * Leaves the manifest and its tables. No write, flush or merge may be running; readers that have acquired layers
+     * can finish.
+     */
     public void close() {
 
         closed = true;

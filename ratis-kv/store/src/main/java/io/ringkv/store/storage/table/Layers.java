@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The places that hold a replica's records, from the newest to the oldest. The first that has a key decides its record. Only the first
- * buffer changes. Thread-safe.
+ * The places that hold a replica's records, from the newest to the oldest. The first that has a key decides its record.
+ * Only the first buffer changes. Thread-safe.
  *
  * <p>Invariant: the tables stay open until every reader that has acquired these layers has closed them.
  */
@@ -49,7 +49,10 @@ public final class Layers implements AutoCloseable {
         return get(key, 0, true);
     }
 
-    /** @param caches false for applying entries, which should neither pay for filling the read cache nor displace what is read */
+    /**
+     * @param caches false for applying entries, which should neither pay for filling the read cache nor displace what
+     *     is read
+     */
     byte @Nullable [] get(byte[] key, int firstBuffer, boolean caches) {
         byte[] found = find(key, firstBuffer, caches, Tier.DISK);
         return ChangeSet.isTombstone(found) ? null : found;

@@ -13,17 +13,23 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Decides which key range of which runs to merge; see ADR 18. It serves two goals: garbage takes a bounded part of the disk and of a
- * scan, and a read has few runs to ask. Runs are listed from the newest to the oldest. Pure.
+ * Decides which key range of which runs to merge; see ADR 18. It serves two goals: garbage takes a bounded part of the
+ * disk and of a scan, and a read has few runs to ask. Runs are listed from the newest to the oldest. Pure.
  */
 sealed class MergePolicy {
     /** A scan reads from every run, and a get asks a filter of each. */
     static final int RUNS_MAX = 8;
 
-    /** Above this, reads are noticeably slower, so merging runs goes before freeing space, and a leader slows the writers down. */
+    /**
+     * Above this, reads are noticeably slower, so merging runs goes before freeing space, and a leader slows the
+     * writers down.
+     */
     private static final int RUNS_BEHIND = 3 * RUNS_MAX;
 
-    /** Bounds the open files and the cost of a read on any replica. It is far enough above {@link #RUNS_BEHIND} for a burst. */
+    /**
+     * Bounds the open files and the cost of a read on any replica. It is far enough above {@link #RUNS_BEHIND} for a
+     * burst.
+     */
     static final int RUNS_STALLED = 6 * RUNS_MAX;
 
     /** A step that finds mostly garbage ends after this many tables of the oldest run, so that it frees them. */
@@ -59,8 +65,8 @@ sealed class MergePolicy {
         /** There are too many runs. */
         RUNS,
         /**
-         * Like GARBAGE, on a disk that has room for only one table. The merge rewrites its oldest run alone, without the entries that the
-         * newer ones hide.
+         * Like GARBAGE, on a disk that has room for only one table. The merge rewrites its oldest run alone, without
+         * the entries that the newer ones hide.
          */
         LOW_SPACE
     }
@@ -179,7 +185,10 @@ sealed class MergePolicy {
                 .sum();
     }
 
-    /** A table takes its space until the merge has passed its last key, so at worst one table of each run is on the disk twice. */
+    /**
+     * A table takes its space until the merge has passed its last key, so at worst one table of each run is on the disk
+     * twice.
+     */
     long roomForRun(LongStream tableBytes) {
         return tableBytes.max().orElse(0);
     }
@@ -202,7 +211,10 @@ sealed class MergePolicy {
         return Run.bytesOf(runs) - liveBytes;
     }
 
-    /** Rewriting a table that is half obsolete frees as much as it writes. This bounds the tombstones that a scan can meet in a row. */
+    /**
+     * Rewriting a table that is half obsolete frees as much as it writes. This bounds the tombstones that a scan can
+     * meet in a row.
+     */
     private boolean needsRewrite(Table table) {
         return isOutdated(table)
                 || (table.waste() >= 0.5
@@ -230,8 +242,9 @@ sealed class MergePolicy {
     }
 
     /**
-     * Merges a slice with all that is newer. Neighbours that are small or nearly as wasteful go with it: a merge that moves through the keys
-     * in order finishes the wide tables of the newer runs one by one, whereas separate merges would leave a rest of each.
+     * Merges a slice with all that is newer. Neighbours that are small or nearly as wasteful go with it: a merge that
+     * moves through the keys in order finishes the wide tables of the newer runs one by one, whereas separate merges
+     * would leave a rest of each.
      */
     private Merge around(Place place, List<Run> runs) {
         List<Slice> slices = runs.get(place.run).slices();
@@ -255,7 +268,10 @@ sealed class MergePolicy {
         return Merge.ofNewest(place.run + 1, runs, Reason.GARBAGE, range);
     }
 
-    /** Merges the newest runs if they are very small. If there are too many, it merges those of similar sizes, and so rarely a large one. */
+    /**
+     * Merges the newest runs if they are very small. If there are too many, it merges those of similar sizes, and so
+     * rarely a large one.
+     */
     final Optional<Merge> tooManyRuns(List<Run> runs) {
         boolean areTooMany = runs.size() > RUNS_MAX;
         int count = areTooMany ? runs.size() - RUNS_MAX + 2 : 0;
@@ -266,7 +282,10 @@ sealed class MergePolicy {
         return count < 2 ? Optional.empty() : Optional.of(Merge.ofNewest(count, runs, Reason.RUNS, KeyRange.ALL));
     }
 
-    /** Drops empty runs, and joins neighbours that do not overlap, so that keys which are written in order are never merged. */
+    /**
+     * Drops empty runs, and joins neighbours that do not overlap, so that keys which are written in order are never
+     * merged.
+     */
     List<Run> joined(List<Run> runs) {
         List<Run> joined = new ArrayList<>();
         for (Run run : runs) {
@@ -293,7 +312,8 @@ sealed class MergePolicy {
     /**
      * Whether merges have fallen so far behind that writers must slow down.
      *
-     * @param liveBytes the size of the data before recent deletions, such as the purge after a split. Their garbage takes no new space.
+     * @param liveBytes the size of the data before recent deletions, such as the purge after a split. Their garbage
+     *     takes no new space.
      */
     boolean isBehind(List<Run> runs, long liveBytes) {
         return runs.size() > RUNS_BEHIND || garbageBytes(runs, liveBytes) > liveBytes / 3 * 2 + 4 * tableBytesMin;
@@ -305,8 +325,8 @@ sealed class MergePolicy {
     }
 
     /**
-     * The delay of one log entry while merges are {@linkplain #isBehind behind}. It slows the writers down to their speed, evenly, where
-     * waiting for whole steps would let requests time out.
+     * The delay of one log entry while merges are {@linkplain #isBehind behind}. It slows the writers down to their
+     * speed, evenly, where waiting for whole steps would let requests time out.
      *
      * @param stepNanos how long it takes to merge one table
      */
@@ -327,8 +347,8 @@ sealed class MergePolicy {
     }
 
     /**
-     * The policy below feature level 4, where release 0.3 must be able to read the manifests, so they have no slices. A merge
-     * takes whole runs in one step, which is too long for a writer to wait for.
+     * The policy below feature level 4, where release 0.3 must be able to read the manifests, so they have no slices. A
+     * merge takes whole runs in one step, which is too long for a writer to wait for.
      */
     static final class LegacyWholeRunPolicy extends MergePolicy {
         LegacyWholeRunPolicy(long tableBytesMax) {

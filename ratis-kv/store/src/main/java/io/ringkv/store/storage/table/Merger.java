@@ -21,11 +21,11 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Carries out the merges of one store in steps. A step writes one table, and takes its key range out of the merged runs in the same
- * manifest. So a merge of any size needs room for a few tables, and can end after any step. Thread-safe.
+ * Carries out the merges of one store in steps. A step writes one table, and takes its key range out of the merged runs
+ * in the same manifest. So a merge of any size needs room for a few tables, and can end after any step. Thread-safe.
  *
- * <p>Invariant: a step changes the record of no key. Flushes only add newer runs, and nothing else changes the existing ones, so the runs
- * that a step has read are still the same when it replaces them.
+ * <p>Invariant: a step changes the record of no key. Flushes only add newer runs, and nothing else changes the existing
+ * ones, so the runs that a step has read are still the same when it replaces them.
  */
 public final class Merger {
     private static final Logger LOG = LoggerFactory.getLogger(Merger.class);
@@ -45,7 +45,10 @@ public final class Merger {
     private final TableFiles files;
     private final ReentrantLock lock = new ReentrantLock(true);
 
-    /** What is left of the merges that have begun. The first has interrupted the others, and takes only runs that are newer than theirs. */
+    /**
+     * What is left of the merges that have begun. The first has interrupted the others, and takes only runs that are
+     * newer than theirs.
+     */
     private final Deque<Merge> begun = new ArrayDeque<>();
 
     private volatile boolean isStopped;
@@ -153,8 +156,8 @@ public final class Merger {
     }
 
     /**
-     * Only the rewrite of a single table is sure to give back at once what it takes from the reserve. The next one waits until no snapshot
-     * holds the replaced table.
+     * Only the rewrite of a single table is sure to give back at once what it takes from the reserve. The next one
+     * waits until no snapshot holds the replaced table.
      */
     private void requireRoom(Merge merge, long bytes, SpaceCheck space) throws IOException {
         if (merge.reason() == Reason.LOW_SPACE && store.replacedLinkedBytes() == 0) {

@@ -4,7 +4,10 @@ import io.ringkv.shard.ChangeSet;
 import io.ringkv.store.storage.ShardStore.StoreCursor;
 import java.util.function.BooleanSupplier;
 
-/** Iterates over the records of a range, and uses and extends the {@link EmptyRanges} when it meets many tombstones. Not thread-safe. */
+/**
+ * Iterates over the records of a range, and uses and extends the {@link EmptyRanges} when it meets many tombstones. Not
+ * thread-safe.
+ */
 final class RecordCursor implements StoreCursor {
     /** Skipping fewer tombstones in a row costs less than starting again at another key. */
     private static final int LONG_RUN = 64;
@@ -16,7 +19,10 @@ final class RecordCursor implements StoreCursor {
     private final BooleanSupplier seesNewestBuffer;
     private StoreCursor entries;
 
-    /** @param seesNewestBuffer whether the layers have the buffer that puts go to. Otherwise they cannot show that a range is empty now */
+    /**
+     * @param seesNewestBuffer whether the layers have the buffer that puts go to. Otherwise they cannot show that a
+     *     range is empty now
+     */
     RecordCursor(Layers layers, KeyRange range, boolean reverse, EmptyRanges empty, BooleanSupplier seesNewestBuffer) {
         this.layers = layers;
         this.range = range;

@@ -44,7 +44,10 @@ public record RecordPage(List<Map.Entry<byte[], byte[]>> records, byte[] end, Li
                         KeyRangeSet.of(holes).within(new KeyRange(KeyRange.ALL.from(), key)));
     }
 
-    /** Fills the holes with the accepted records of another page that starts at the same key, as far as both pages reach. */
+    /**
+     * Fills the holes with the accepted records of another page that starts at the same key, as far as both pages
+     * reach.
+     */
     public RecordPage filledFrom(RecordPage other, BiPredicate<byte[], byte[]> accepts) {
         KeyRangeSet missing = KeyRangeSet.of(holes);
         Map<byte[], byte[]> all = new TreeMap<>(Arrays::compareUnsigned);

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sorted run: slices whose key ranges do not overlap. A store is a list of runs, in which the newest run that has a key decides its
- * record. Immutable.
+ * A sorted run: slices whose key ranges do not overlap. A store is a list of runs, in which the newest run that has a
+ * key decides its record. Immutable.
  *
  * @param id stays the same while a merge changes the slices
  */
@@ -63,7 +63,10 @@ public record Run(Id id, List<Slice> slices) {
                 runs.stream().<StoreCursor>map(run -> run.new Cursor(range)).toList(), null, false);
     }
 
-    /** The newest table of these runs whose filter passes a key; null if none of them has the key. May wait for the disk. */
+    /**
+     * The newest table of these runs whose filter passes a key; null if none of them has the key. May wait for the
+     * disk.
+     */
     static @Nullable Table newestThatMayHave(List<Run> runs, byte[] key, long hash) {
         for (Run run : runs) {
             Table table = run.tableThatMayHave(key, hash, Tier.DISK);
@@ -126,7 +129,9 @@ public record Run(Id id, List<Slice> slices) {
         return new Run(id, kept);
     }
 
-    /** Iterates over the records and tombstones of a range, and opens each table when it gets there. Not thread-safe. */
+    /**
+     * Iterates over the records and tombstones of a range, and opens each table when it gets there. Not thread-safe.
+     */
     final class Cursor implements StoreCursor {
         private final KeyRange range;
         private final Iterator<Slice> remaining;

@@ -10,9 +10,14 @@ import java.util.List;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Writes entries in ascending order into tables of bounded size. Closing it deletes them, unless it was finished. Not thread-safe. */
+/**
+ * Writes entries in ascending order into tables of bounded size. Closing it deletes them, unless it was finished. Not
+ * thread-safe.
+ */
 public final class RunWriter implements AutoCloseable {
-    /** A small entry counts as this much, which bounds the entries of a table, and so the heap for building its filter. */
+    /**
+     * A small entry counts as this much, which bounds the entries of a table, and so the heap for building its filter.
+     */
     private static final int ENTRY_BYTES_MIN = 128;
 
     private final TableFiles files;

@@ -9,7 +9,9 @@ public enum SnapshotKind {
     LINKED,
     /** In tables of its own, from which the replica can rebuild a damaged store by itself. */
     SPARE,
-    /** In the main file, as at feature levels 1 and 2 and in the copies of releases before 0.6. Or that file is damaged. */
+    /**
+     * In the main file, as at feature levels 1 and 2 and in the copies of releases before 0.6. Or that file is damaged.
+     */
     OTHER;
 
     /**

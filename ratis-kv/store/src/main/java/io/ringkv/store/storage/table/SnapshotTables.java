@@ -34,8 +34,9 @@ public final class SnapshotTables {
     }
 
     /**
-     * Writes a {@linkplain SnapshotKind#SPARE spare} snapshot. The records are written again and not copied as files, so that it has no
-     * obsolete entries, and so that damage in the store never reaches it. Below feature level 3 it is one file with all records.
+     * Writes a {@linkplain SnapshotKind#SPARE spare} snapshot. The records are written again and not copied as files,
+     * so that it has no obsolete entries, and so that damage in the store never reaches it. Below feature level 3 it is
+     * one file with all records.
      *
      * @throws StoreException if the records do not have the digest of the checkpoint
      */

@@ -20,9 +20,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Builds the tables of a restore as a store of their own, which a log entry later adds to the replica's store. Not thread-safe.
+ * Builds the tables of a restore as a store of their own, which a log entry later adds to the replica's store. Not
+ * thread-safe.
  *
- * <p>Invariant: a directory in {@link #beside} is durable, never changes, and has exactly the records whose digest is its name.
+ * <p>Invariant: a directory in {@link #beside} is durable, never changes, and has exactly the records whose digest is
+ * its name.
  */
 public final class StagedTables implements AutoCloseable {
     /** A restore makes at most one run for each file of the backup. Each run keeps a file open. */
@@ -141,7 +143,8 @@ public final class StagedTables implements AutoCloseable {
     }
 
     /**
-     * Adds finished tables to the store beside them. All its buffers must have been flushed and dropped, and no flush may run.
+     * Adds finished tables to the store beside them. All its buffers must have been flushed and dropped, and no flush
+     * may run.
      *
      * @param checkpoint the state with their records
      * @throws MissingException if they are missing or damaged

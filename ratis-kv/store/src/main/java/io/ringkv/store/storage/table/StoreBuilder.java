@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes a store outside of any log entry, for a split, a restore or a salvage. Not thread-safe.
  *
- * <p>Invariant: the counts and the digest in {@link #state} are those of the records, and every flush writes a manifest with them.
+ * <p>Invariant: the counts and the digest in {@link #state} are those of the records, and every flush writes a manifest
+ * with them.
  */
 public final class StoreBuilder implements AutoCloseable {
     /** This buffer is outside of the server's budget. */
@@ -93,7 +94,9 @@ public final class StoreBuilder implements AutoCloseable {
         }
     }
 
-    /** Visits the records of a range. The visitor may change the record that it is given, and any outside of the range. */
+    /**
+     * Visits the records of a range. The visitor may change the record that it is given, and any outside of the range.
+     */
     public void forEach(KeyRange range, Visitor visitor) throws IOException {
         for (KeyRange rest = range; !rest.isEmpty(); ) {
             RecordPage page;

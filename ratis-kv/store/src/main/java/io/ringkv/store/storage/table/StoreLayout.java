@@ -4,7 +4,10 @@ import io.ringkv.store.storage.snapshot.TableList;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Describes the runs and tables of a store at one moment, for operators. It reads no file. Sizes are those of the records. */
+/**
+ * Describes the runs and tables of a store at one moment, for operators. It reads no file. Sizes are those of the
+ * records.
+ */
 public final class StoreLayout {
     /**
      * The part of a table that is in use.

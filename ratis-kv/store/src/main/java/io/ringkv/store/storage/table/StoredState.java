@@ -19,7 +19,9 @@ import java.util.List;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The state in a snapshot or manifest, checked against its digest. Of a manifest, only the file itself has been read. */
+/**
+ * The state in a snapshot or manifest, checked against its digest. Of a manifest, only the file itself has been read.
+ */
 public final class StoredState {
     private final ShardState state = new ShardState();
     private final SnapshotHeader header;

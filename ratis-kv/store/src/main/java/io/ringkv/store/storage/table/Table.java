@@ -26,8 +26,8 @@ public final class Table {
     final long bytes;
 
     /**
-     * An estimate of the entries that a newer table hides, or that a merge has moved elsewhere. It only guides {@link MergePolicy}, and
-     * may be wrong in either direction.
+     * An estimate of the entries that a newer table hides, or that a merge has moved elsewhere. It only guides
+     * {@link MergePolicy}, and may be wrong in either direction.
      */
     final AtomicLong obsoleteEntries = new AtomicLong();
 

@@ -30,8 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory of one replica's store: the tables {@code store-N} and the file {@code manifest}. It lies outside of Raft's
- * directories, which installing a snapshot replaces. A snapshot shares tables with it through hard links. Thread-safe.
+ * The directory of one replica's store: the tables {@code store-N} and the file {@code manifest}. It lies outside of
+ * Raft's directories, which installing a snapshot replaces. A snapshot shares tables with it through hard links.
+ * Thread-safe.
  */
 public final class TableFiles {
     private static final Logger LOG = LoggerFactory.getLogger(TableFiles.class);
@@ -251,7 +252,9 @@ public final class TableFiles {
         checkpoint.write(runs, Table::name, manifest());
     }
 
-    /** Readers may go on: the space is freed when the table is closed. If this fails, the next start deletes the file. */
+    /**
+     * Readers may go on: the space is freed when the table is closed. If this fails, the next start deletes the file.
+     */
     public void delete(Table table) {
         Path file = fileOf(table.name().number());
         try {
@@ -271,7 +274,9 @@ public final class TableFiles {
         return directory.resolveSibling(directory.getFileName() + ".refused");
     }
 
-    /** Empties the directory, and keeps its files as {@link #damagedOf}, unless that has those of an earlier failure. */
+    /**
+     * Empties the directory, and keeps its files as {@link #damagedOf}, unless that has those of an earlier failure.
+     */
     public void setAside() throws IOException {
         moveTo(damagedOf(directory));
     }

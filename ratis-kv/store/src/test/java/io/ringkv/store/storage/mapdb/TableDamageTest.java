@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.mapdb.DataIO;
 
-/** Damage to a block or to MapDB's own structures gives an error in bounded time and memory, and costs only the records behind it. */
+/**
+ * Damage to a block or to MapDB's own structures gives an error in bounded time and memory, and costs only the records
+ * behind it.
+ */
 class TableDamageTest {
     private static final StoreProvider STORES = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));
 

@@ -34,7 +34,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Invariant: a repair gives exactly the records before the damage, or is refused. Giving up the holes loses no other key. */
+/**
+ * Invariant: a repair gives exactly the records before the damage, or is refused. Giving up the holes loses no other
+ * key.
+ */
 class StoreRepairTest {
     private static final StoreProvider STORES = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));
     private static final int KEYS = 2_000;

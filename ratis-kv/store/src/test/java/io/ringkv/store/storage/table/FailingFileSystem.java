@@ -37,8 +37,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The real file system, except that one operation fails: opening a file or directory to read, write or fsync it, listing, linking, renaming,
- * deleting, or opening, scanning, creating or finishing a table. It has only the operations that a store uses.
+ * The real file system, except that one operation fails: opening a file or directory to read, write or fsync it,
+ * listing, linking, renaming, deleting, or opening, scanning, creating or finishing a table. It has only the operations
+ * that a store uses.
  */
 public final class FailingFileSystem extends FileSystemProvider {
     private final FileSystemProvider real = FileSystems.getDefault().provider();

@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Invariant: whichever file operation fails, and although flushes and merges go on afterwards, the tables that the manifest names hold
- * exactly the records at its log position.
+ * Invariant: whichever file operation fails, and although flushes and merges go on afterwards, the tables that the
+ * manifest names hold exactly the records at its log position.
  */
 class FileErrorsTest {
     @FunctionalInterface

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Invariant: buffers and tables read as one map after every step, and merges bound their number, their size and what is written. */
+/**
+ * Invariant: buffers and tables read as one map after every step, and merges bound their number, their size and what is
+ * written.
+ */
 class LayeredStoreTest {
     private static final int KEYS = 20_000;
 

@@ -19,8 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Pairs a layout with the merges that are due. A layout lists the runs from the newest, separated by slashes. A table is written as its
- * first and last key, its MiB, and the obsolete percentage: {@code af:64:50}. An older format may follow. A merge has its reason, its number of runs and its keys.
+ * Pairs a layout with the merges that are due. A layout lists the runs from the newest, separated by slashes. A table
+ * is written as its first and last key, its MiB, and the obsolete percentage: {@code af:64:50}. An older format may
+ * follow. A merge has its reason, its number of runs and its keys.
  */
 final class MergePolicyTest {
     private static final long MIB = 1 << 20;

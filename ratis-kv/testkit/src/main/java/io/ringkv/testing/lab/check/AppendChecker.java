@@ -25,9 +25,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that transactions on append-only lists are strictly serializable, by the method of Elle (Kingsbury and Alvaro).
- * The elements of a list are unique, so its longest read shows the order of its appends, and every other read shows
- * between which two of them it took place. These dependencies and the real-time order must not form a cycle.
+ * Checks that transactions on append-only lists are strictly serializable, by the method of Elle (Kingsbury and
+ * Alvaro). The elements of a list are unique, so its longest read shows the order of its appends, and every other read
+ * shows between which two of them it took place. These dependencies and the real-time order must not form a cycle.
  */
 public final class AppendChecker implements Checker {
 
@@ -101,7 +101,9 @@ public final class AppendChecker implements Checker {
                     Subject.APPEND, verdict, finding + "; " + counts, transactions.size(), unknown, violations);
         }
 
-        /** Files the steps of a transaction under their lists, and checks that it saw exactly its own appends so far. */
+        /**
+         * Files the steps of a transaction under their lists, and checks that it saw exactly its own appends so far.
+         */
         private void collect(int index) {
             Operation transaction = transactions.get(index);
             committed.set(index, transaction.isOk());
@@ -193,7 +195,9 @@ public final class AppendChecker implements Checker {
             addUnread(key, list, readersOfAll, graph);
         }
 
-        /** A committed append that nobody read follows all that was read. If it was lost, that contradicts real time. */
+        /**
+         * A committed append that nobody read follows all that was read. If it was lost, that contradicts real time.
+         */
         private void addUnread(String key, Accesses list, Set<Integer> readersOfAll, DependencyGraph graph) {
             Set<Datum> read = new HashSet<>(list.longest.elements());
             Set<Integer> writers = new LinkedHashSet<>();

@@ -96,7 +96,10 @@ public final class Checkers {
         };
     }
 
-    /** A difference is a contradiction, so this only asks whether the run could have shown one. A comparison may fail under a fault. */
+    /**
+     * A difference is a contradiction, so this only asks whether the run could have shown one. A comparison may fail
+     * under a fault.
+     */
     private static CheckResult checkArchive(History history) {
         List<Operation> all = history.byKey(Subject.ARCHIVE).values().stream()
                 .flatMap(List::stream)

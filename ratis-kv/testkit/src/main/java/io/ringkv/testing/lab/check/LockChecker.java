@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks locks and leases: fencing tokens rise, the guarded write of a former holder is refused, no key is removed while
- * its lease lives, and an ended lease never returns. Used once, by one thread.
+ * Checks locks and leases: fencing tokens rise, the guarded write of a former holder is refused, no key is removed
+ * while its lease lives, and an ended lease never returns. Used once, by one thread.
  */
 public final class LockChecker implements Checker {
     private static final Comparator<Operation> BY_COMPLETION = Comparator.comparingInt(Operation::completed);

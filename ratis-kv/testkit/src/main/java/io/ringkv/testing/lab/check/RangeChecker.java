@@ -21,8 +21,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that each group of keys is linearizable as one sorted map, and that no snapshot loses its history unless a disk was full. It
- * keeps every state that the operations so far allow, and orders an operation only when one completes. Used once, by one thread.
+ * Checks that each group of keys is linearizable as one sorted map, and that no snapshot loses its history unless a
+ * disk was full. It keeps every state that the operations so far allow, and orders an operation only when one
+ * completes. Used once, by one thread.
  */
 public final class RangeChecker implements Checker {
     /** Bounds the heap. Callers retire a group after an unknown outcome, so few operations are ever open together. */
@@ -109,7 +110,10 @@ public final class RangeChecker implements Checker {
         }
     }
 
-    /** The candidates in which the operation has taken effect, after any of the other open ones; null if they are too many. */
+    /**
+     * The candidates in which the operation has taken effect, after any of the other open ones; null if they are too
+     * many.
+     */
     private static @Nullable Set<Candidate> complete(Operation ending, List<Operation> open, Set<Candidate> before) {
         Set<Candidate> seen = new HashSet<>(before);
         Set<Candidate> after = new LinkedHashSet<>();

@@ -147,7 +147,9 @@ public final class ScanChecker implements Checker {
             this.removalOutcomesByCall = Greatest.of(changes, removal, Operation::invoked, Operation::completed);
         }
 
-        /** Some insertion was acknowledged before the scan, and no removal can have taken effect after it and in time. */
+        /**
+         * Some insertion was acknowledged before the scan, and no removal can have taken effect after it and in time.
+         */
         boolean isThereThroughout(Operation scan) {
             int lastInsertion = insertionCallsByOutcome.before(scan.invoked());
             return lastInsertion >= 0 && removalOutcomesByCall.before(scan.completed()) < lastInsertion;

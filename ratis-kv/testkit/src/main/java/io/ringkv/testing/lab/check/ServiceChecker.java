@@ -17,14 +17,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Checks that calls succeed at normal latency under one slow disk, cut link or far server, once the cluster has had time
- * to adapt.
+ * Checks that calls succeed at normal latency under one slow disk, cut link or far server, once the cluster has had
+ * time to adapt.
  *
  * <p>Under a {@linkplain FaultEvent#TOLERATED tolerated} restart or crash, calls may wait, but none may fail.
  *
  * <p>A leader that has the fault delays every write to its keys, whereas a busy machine or a stall delays only some. So
- * latency is abnormal if all writes to one key take as long as the fault would delay them, and several times the median of all
- * calls. Used once, by one thread.
+ * latency is abnormal if all writes to one key take as long as the fault would delay them, and several times the median
+ * of all calls. Used once, by one thread.
  */
 public final class ServiceChecker implements Checker {
 
@@ -137,7 +137,10 @@ public final class ServiceChecker implements Checker {
                 counts);
     }
 
-    /** A cut between servers may fail no call at all. A caller of etcd's API that is cut off has to fail once to move on. */
+    /**
+     * A cut between servers may fail no call at all. A caller of etcd's API that is cut off has to fail once to move
+     * on.
+     */
     private static Stream<Operation> failures(History history, Window window) {
         FaultEvent fault = window.fault();
         boolean isBetweenServers =

@@ -64,8 +64,8 @@ final class UnknownSteps {
     private boolean truncated;
 
     /**
-     * @param reusable whether an operation may take effect again and again: wrong, but quick, and whatever is impossible
-     *     even so is impossible
+     * @param reusable whether an operation may take effect again and again: wrong, but quick, and whatever is
+     *     impossible even so is impossible
      * @param optionsMax most ways that are looked at where any change will do
      */
     UnknownSteps(boolean reusable, int optionsMax) {
@@ -151,7 +151,9 @@ final class UnknownSteps {
         return ways;
     }
 
-    /** Any other state will do. First what is good for nothing else, then the latest operations: they are the likeliest. */
+    /**
+     * Any other state will do. First what is good for nothing else, then the latest operations: they are the likeliest.
+     */
     private void anyChange(long state, Consumed consumed, List<Way> ways) {
         if (unseen != null && unseen.left(consumed) > 0 && state != RegisterStep.UNSEEN) {
             ways.add(new Way(RegisterStep.UNSEEN, using(unseen, consumed)));

@@ -9,8 +9,8 @@ import io.ringkv.testing.lab.history.Operation;
 import io.ringkv.testing.lab.history.Outcome;
 
 /**
- * Renders events as Jepsen does; the value is a pair of key and value. An outcome that has no value of its own repeats that of the
- * call, where Knossos looks for it. Threading: stateless.
+ * Renders events as Jepsen does; the value is a pair of key and value. An outcome that has no value of its own repeats
+ * that of the call, where Knossos looks for it. Threading: stateless.
  */
 final class EdnLines {
     /** Field of a refused change: what was there, in the form of the value. */

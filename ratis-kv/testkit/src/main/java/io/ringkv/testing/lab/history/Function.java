@@ -59,13 +59,17 @@ public enum Function {
     TXN("txn", Subject.APPEND),
 
     /**
-     * Changes a watched key. In: a unique value and its TTL in milliseconds (0: none), or nothing to delete the key. Out:
-     * the revision; 0 if there was nothing to delete.
+     * Changes a watched key. In: a unique value and its TTL in milliseconds (0: none), or nothing to delete the key.
+     * Out: the revision; 0 if there was nothing to delete.
      */
     CHANGE("change", Subject.WATCH),
-    /** Starts the watcher that the key names. In: the only key that it watches, if any. Out: {@link ObservedChange}s. */
+    /**
+     * Starts the watcher that the key names. In: the only key that it watches, if any. Out: {@link ObservedChange}s.
+     */
     LIST("list", Subject.WATCH),
-    /** In: nothing, or {@code restart} if the watcher restarts from its cursor. Out: its next {@link ObservedChange}s. */
+    /**
+     * In: nothing, or {@code restart} if the watcher restarts from its cursor. Out: its next {@link ObservedChange}s.
+     */
     WATCH("watch", Subject.WATCH),
 
     /** Grants or renews the lease that the key names, and attaches a new key to it. In: its TTL in milliseconds. */
@@ -93,7 +97,10 @@ public enum Function {
     RANGE_READ("range-read", Subject.RANGES),
     /** Changes a group, perhaps depending on a scan. In: a {@link RangeStep}. Out: the entries found. */
     RANGE_WRITE("range-write", Subject.RANGES),
-    /** Reads the point of an archive that the key numbers. What it found is in the history as the reads of other subjects. */
+    /**
+     * Reads the point of an archive that the key numbers. What it found is in the history as the reads of other
+     * subjects.
+     */
     READ_POINT("read-point", Subject.ARCHIVE),
     /** Compares a point with the cluster at its cut. A difference is a contradiction. */
     COMPARE_POINT("compare-point", Subject.ARCHIVE),

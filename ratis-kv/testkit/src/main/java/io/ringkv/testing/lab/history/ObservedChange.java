@@ -6,7 +6,8 @@ import java.util.regex.Pattern;
 
 /**
  * An entry that a watcher listed, or an event that it received. Immutable. A history has millions of them, so each is
- * stored as one text: {@code a@17 put v2 x} for the second version of key a, {@code a@18 delete} or {@code a@18 expire}.
+ * stored as one text: {@code a@17 put v2 x} for the second version of key a, {@code a@18 delete} or {@code a@18
+ * expire}.
  *
  * @param key the name of the key, without blanks
  * @param revision the revision of the change

@@ -11,8 +11,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes histories of a register that really was one: each operation takes effect at one moment between call and outcome;
- * some outcomes are unknown, and of these some took effect much later or never.
+ * Makes histories of a register that really was one: each operation takes effect at one moment between call and
+ * outcome; some outcomes are unknown, and of these some took effect much later or never.
  */
 final class RandomRegisters {
     private static final Function[] FUNCTIONS = {

@@ -20,8 +20,8 @@ import io.ringkv.manager.state.message.SplitMessages;
 import java.util.List;
 
 /**
- * Publishes both halves of a split that a replica has applied. An applied split is final, so it is published whatever has
- * become of its operation, which may be cancelled, or lost with the managers.
+ * Publishes both halves of a split that a replica has applied. An applied split is final, so it is published whatever
+ * has become of its operation, which may be cancelled, or lost with the managers.
  *
  * @param group the group of that replica; a recovery with data loss drops a split that was not published
  */
