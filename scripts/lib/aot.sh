@@ -9,10 +9,12 @@ aot_cache() { # distribution, yes or later to make a cache that is missing or ou
   local directory archive installed
   [ "${JAVA_MAJOR:-0}" -ge 25 ] && [[ $2 = yes || $3 = server ]] && class_data_locate "$1" aot || return 0
   [ "$3" != server ] || aot_suits_options || return 0
-  [[ $2 = no || $installed = yes ]] || class_data_tried "$1" "$archive" || aot_make "$1" "$archive" "$2" || true
-  if [ "$3" = server ] && class_data_usable "$1" "$archive"; then
+  [[ $2 = no || $installed = yes ]] || aot_tried "$1" "$archive" || aot_make "$1" "$archive" "$2" || true
+  if [[ $3 = server && -s $archive ]] && class_data_usable "$1" "$archive"; then
     # The JVM runs without a cache that does not fit, and reports that as an error.
     CLASS_DATA=(-Xlog:disable '-Xlog:all=warning,cds*=off,aot*=off:stderr' "-XX:AOTCache=$archive")
+    # Without the checksum, a damaged cache would crash the JVM.
+    CLASS_DATA+=(-XX:+VerifySharedSpaces)
     # Mapped at another address, the whole cache would be copied into private memory.
     CLASS_DATA+=(-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
   fi
@@ -24,25 +26,31 @@ aot_suits_options() {
   [[ ! " ${user[*]:-}" =~ $unsuited ]]
 }
 
+# Like class_data_tried. A cache is also trained again if it has been deleted, or its Java was replaced.
+aot_tried() { # distribution, cache
+  class_data_tried "$1" "$2" && [[ -s $2 || -s $2.tried ]] && [ -z "$(find -L "$JAVA" -cnewer "$2.tried" 2>/dev/null)" ]
+}
+
 aot_make() { # distribution, cache, yes or later
   if [ "$3" = later ]; then
-    ( (class_data_await_idle && aot_has_memory && aot_make "$1" "$2" yes) </dev/null >/dev/null 2>&1 &)
+    ( (class_data_await_idle && aot_has_room "$2" && aot_make "$1" "$2" yes) </dev/null >/dev/null 2>&1 &)
     return 0
   fi
   class_data_own_directory "$1" "${2%/*}" || return 0
   (
     ! can_lock || lock_descriptor -n 7 || exit 0
-    ! class_data_tried "$1" "$2" || exit 0
+    ! aot_tried "$1" "$2" || exit 0
     toolchain_say "training the AOT cache of nodes (once, for about two minutes) ..."
     cd / && aot_train "$1" "$2"
     [ -f "$2" ] || toolchain_say "the training has failed, so nodes start without an AOT cache; see ${2%/*}/aot.log"
   ) 7>"${2%/*}/aot.lock"
 }
 
-# Whether the two JVMs of the training fit beside the node.
-aot_has_memory() {
+# Whether the two JVMs of the training and their files fit beside the node.
+aot_has_room() { # cache
   local name kib
-  class_data_has_memory || return 1
+  class_data_has_memory && mkdir -p "${1%/*}" || return 1
+  [ "$(df -Pk "${1%/*}" | awk 'NR == 2 { print $4 }')" -ge $((2 << 20)) ] || return 1
   while read -r name kib _; do
     [[ $name != MemAvailable: || $kib -ge $((2 << 20)) ]] || return 1
   done <"${RINGKV_TOOLCHAIN_ROOT:-}/proc/meminfo"
@@ -50,7 +58,7 @@ aot_has_memory() {
 
 # Records a training run, and writes the cache from the recording. It changes the environment, so call it in a subshell.
 aot_train() { # distribution, cache
-  local new=$2.$$ result=incomplete jvm client_path limit=(env) options=()
+  local new=$2.$$ result=incomplete jvm client_path create limit=(env) options=()
   # Each is 130 MB: those of an earlier Java or RingKV, and the remains of an interrupted attempt.
   rm -rf "${2%/*}"/*.aot "${2%/*}"/*.aot.*
   class_data_prepare "$1"
@@ -59,11 +67,13 @@ aot_train() { # distribution, cache
   # The JVM refuses a cache that was made with other options for modules, or another class path.
   jvm=("$JAVA" "${options[@]}" -Xmx512m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
     "-Dlogback.configurationFile=$1/conf/logback.xml" "-Djava.util.logging.config.file=$1/conf/logging.properties" -cp "$1/lib/*")
+  # Adapters are machine code for this CPU. Java 25 loads them on any CPU, and crashes on one with fewer instructions.
+  create=(-XX:AOTMode=create -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching)
   {
     mkdir -m 700 "$new.data" \
       && "${limit[@]}" "${jvm[@]}" -XX:TieredStopAtLevel=1 io.ringkv.app.training.Training "$new.data" "$new.recording" "${jvm[@]}" \
-      && "${limit[@]}" "${jvm[@]}" -XX:AOTMode=create "-XX:AOTConfiguration=$new.recording" "-XX:AOTCache=$new" \
-      && mv -f "$new" "$2" && result=''
+      && "${limit[@]}" "${jvm[@]}" "${create[@]}" "-XX:AOTConfiguration=$new.recording" "-XX:AOTCache=$new" \
+      && { sync "$new" || true; } && mv -f "$new" "$2" && result=''
   } >"${2%/*}/aot.log" 2>&1 </dev/null 7>&- || true
   rm -rf "$new" "$new".*
   printf %s "$result" >"$2.tried"

@@ -40,7 +40,7 @@ final class AotScriptIT {
                         #!/bin/sh
                         case "$*" in
                           *Training*) env >>%1$s/trainings; [ ! -e %1$s/fails ] ;;
-                          *AOTMode=create*) for last; do :; done; echo cache >"${last#*=}" ;;
+                          *AOTMode=create*-XX:-AOTAdapterCaching*) for last; do :; done; echo cache >"${last#*=}" ;;
                           *) echo "$*" ;;
                         esac
                         """.formatted(directory));
@@ -64,6 +64,16 @@ final class AotScriptIT {
         assertThat(run("keep", "server")).contains(CACHE);
         assertThat(run("keep", "status")).doesNotContain(CACHE);
         assertThat(run("off", "node")).doesNotContain(CACHE);
+    }
+
+    @Test
+    void anEmptiedCacheIsNotUsedAndIsTrainedAgain() throws Exception {
+        String options = run("make", "node");
+        assertThat(options).contains("-XX:+VerifySharedSpaces");
+        Files.writeString(Path.of(options.replaceAll("(?s).*" + CACHE + "(\\S+).*", "$1")), "");
+
+        assertThat(run("keep", "node")).doesNotContain(CACHE);
+        assertThat(run("make", "node")).contains("training the AOT cache", CACHE);
     }
 
     @Test
