@@ -88,8 +88,7 @@ final class GrpcTraffic {
     }
 
     void end(int id) {
-        long now = clock.nanos();
-        unread.remove(id, now);
-        unanswered.remove(id, now);
+        unread.remove(id);
+        unanswered.remove(id);
     }
 }

@@ -32,12 +32,15 @@ final class RequestBacklog {
     private @Nullable Long refusedNanos;
 
     /**
-     * The shortest wait of the calls that have ended in the current period of measurement, and in the one before; null
-     * if none has.
+     * The shortest wait of the calls that were served in this period of measurement, and in the one before; 0 if none
+     * was.
      */
-    private @Nullable Long leastWaitNanos;
+    private long leastWaitNanos;
 
-    private @Nullable Long earlierLeastWaitNanos;
+    private long earlierLeastWaitNanos;
+
+    /** How long every served call of the last two periods has waited at least; 0 if the waits were falling. */
+    private long standingWaitNanos;
 
     void add(int stream, long nowNanos) {
         if (waiting.isEmpty() || nowNanos - measuredNanos >= MEASURED_NANOS_MIN) {
@@ -46,37 +49,44 @@ final class RequestBacklog {
             }
             measuredCalls = waiting.size();
             measuredNanos = nowNanos;
+            standingWaitNanos = leastWaitNanos < earlierLeastWaitNanos * 9 / 10
+                    ? 0
+                    : Math.min(leastWaitNanos, earlierLeastWaitNanos);
             earlierLeastWaitNanos = leastWaitNanos;
-            leastWaitNanos = null;
+            leastWaitNanos = 0;
         }
         waiting.put(stream, new Arrival(nowNanos, served));
     }
 
     /** Notes that the server has ended the wait of a call. */
     void serve(int stream, long nowNanos) {
-        served += waiting.containsKey(stream) ? 1 : 0;
-        remove(stream, nowNanos);
-    }
-
-    void remove(int stream, long nowNanos) {
         Arrival arrival = waiting.remove(stream);
-        if (arrival != null && (leastWaitNanos == null || nowNanos - arrival.nanos < leastWaitNanos)) {
-            leastWaitNanos = nowNanos - arrival.nanos;
+        if (arrival != null) {
+            served++;
+            long waitNanos = Math.max(1, nowNanos - arrival.nanos);
+            leastWaitNanos = leastWaitNanos == 0 ? waitNanos : Math.min(leastWaitNanos, waitNanos);
         }
     }
 
+    void remove(int stream) {
+        waiting.remove(stream);
+    }
+
     /**
-     * Whether the calls wait because of an overload. While they only wait for an election, none ends, and a new one is
-     * as likely to succeed as ever. In an overload, calls keep ending, and either the CPU of this server is short, or
-     * even the quickest of them has waited for a third of this timeout, as when the leader is overloaded. The least
-     * wait is the measure of CoDel (RFC 8289).
+     * Whether the calls wait because of an overload that will not drain in time. A refusal fails a call, so the
+     * evidence has to be strong: even the quickest served calls have waited for two thirds of this timeout, or for half
+     * of it while the CPU of this server is short, and their waits do not fall. The least wait is the measure of CoDel
+     * (RFC 8289).
+     *
+     * <p>During an election or an outage no call is served, and afterwards the waits fall. So neither counts as an
+     * overload.
      */
     boolean isOverloaded(Duration timeout, BooleanSupplier isCpuShort, long nowNanos) {
-        Long least = earlierLeastWaitNanos;
+        long sixth = TimeUnit.NANOSECONDS.convert(timeout) / 6;
         return waiting.size() >= CALLS_MIN
                 && (isShedding(nowNanos)
-                        || (least != null
-                                && (least > TimeUnit.NANOSECONDS.convert(timeout) / 3 || isCpuShort.getAsBoolean())));
+                        || standingWaitNanos > 4 * sixth
+                        || (standingWaitNanos > 3 * sixth && isCpuShort.getAsBoolean()));
     }
 
     private boolean isShedding(long nowNanos) {

@@ -21,7 +21,7 @@ final class RequestBacklogTest {
 
     private final RequestBacklog backlog = new RequestBacklog();
     private BooleanSupplier mayShed = () -> true;
-    private boolean isServing = true;
+    private int servedPerMilli = 1;
     private final Deque<Call> queue = new ArrayDeque<>();
     private long now;
     private int streams;
@@ -40,10 +40,10 @@ final class RequestBacklogTest {
                 }
             }
             while (!queue.isEmpty() && now - queue.getFirst().nanos > TIMEOUT.toNanos()) {
-                backlog.remove(queue.removeFirst().stream, now);
+                backlog.remove(queue.removeFirst().stream);
                 expired++;
             }
-            if (isServing && !queue.isEmpty()) {
+            for (int call = 0; call < servedPerMilli && !queue.isEmpty(); call++) {
                 backlog.serve(queue.removeFirst().stream, now);
             }
         }
@@ -51,11 +51,21 @@ final class RequestBacklogTest {
     }
 
     @Test
-    void callsWaitForAnElectionHoweverManyTheyAreAndHoweverBusyTheCpuIs() {
+    void refusesNoCallDuringOrAfterAnOutageThatOutlastsTheTimeout() {
         mayShed = () -> backlog.isOverloaded(TIMEOUT, () -> true, now);
         assertThat(run(2, 1)).isEqualTo(new Failures(0, 0));
-        isServing = false;
-        assertThat(run(4, 1)).isEqualTo(new Failures(0, 0));
+        servedPerMilli = 0;
+        assertThat(run(8, 1)).isEqualTo(new Failures(0, 2_999));
+        servedPerMilli = 3;
+        assertThat(run(6, 1).refused).isZero();
+    }
+
+    @Test
+    void refusesNoCallOfASlowStartThatDrainsInTime() {
+        mayShed = () -> backlog.isOverloaded(TIMEOUT, () -> true, now);
+        assertThat(run(3, 4)).isEqualTo(new Failures(0, 0));
+        servedPerMilli = 8;
+        assertThat(run(6, 4)).isEqualTo(new Failures(0, 0));
     }
 
     /**
@@ -65,14 +75,16 @@ final class RequestBacklogTest {
     @Test
     void shedsEarlierIfTheCpuOfThisServerIsShortThanIfOnlyTheWaitsShowTheOverload() {
         mayShed = () -> backlog.isOverloaded(TIMEOUT, () -> true, now);
-        assertThat(transcript()).isEqualTo("0/0 663/0 1782/0 999/0 1000/0 1000/0 1000/0 1000/0 1000/0");
+        assertThat(transcript())
+                .isEqualTo("0/0 0/0 0/0 0/0 0/0 0/0 1999/0 2000/0 2000/0 2000/0 1448/999 997/1 1000/0 1000/0");
         run(10, 0);
         mayShed = () -> backlog.isOverloaded(TIMEOUT, () -> false, now);
-        assertThat(transcript()).isEqualTo("0/0 0/0 0/0 0/0 1999/0 2000/0 2000/0 1446/0 999/0");
+        assertThat(transcript())
+                .isEqualTo("0/0 0/0 0/0 0/0 0/0 0/0 0/0 0/0 1999/0 2000/0 2000/999 2000/1000 1448/1000 997/1");
     }
 
     private String transcript() {
-        return IntStream.range(0, 9)
+        return IntStream.range(0, 14)
                 .mapToObj(second -> run(1, 2))
                 .map(failures -> failures.refused + "/" + failures.expired)
                 .collect(Collectors.joining(" "));
