@@ -3,6 +3,8 @@ package io.ringkv.server.frontend.read;
 import io.ringkv.admission.CpuPressure;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.server.batch.DelayTimer;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Makes the reads of backups rest as the {@link CpuPressure} demands. They wait on a timer, so that no read thread is
@@ -17,19 +19,20 @@ final class BackgroundReads {
     private final CpuPressure pressure;
     private final NanoClock clock;
     private final DelayTimer timer;
-    private long restEndNanos;
+
+    /** Each reader rests only for its own work, so that none can slow another. */
+    private final Map<Object, Long> restEndNanos = new ConcurrentHashMap<>();
 
     BackgroundReads(CpuPressure pressure, NanoClock clock, DelayTimer timer) {
         this.pressure = pressure;
         this.clock = clock;
         this.timer = timer;
-        this.restEndNanos = clock.nanos();
     }
 
-    /** Queues a read now, or on the timer's thread when the earlier ones have rested. */
-    void queueInTurn(long deadlineNanos, Runnable queue) {
+    /** Queues a read now, or on the timer's thread when its reader has rested. Readers are compared by equals. */
+    void queueInTurn(Object reader, long deadlineNanos, Runnable queue) {
         long now = clock.nanos();
-        long waitNanos = Math.min(owedNanos(now), (deadlineNanos - now) / 4);
+        long waitNanos = Math.min(restEndNanos.getOrDefault(reader, now) - now, (deadlineNanos - now) / 4);
         if (waitNanos > 0) {
             timer.runAfter(waitNanos, queue);
         } else {
@@ -37,19 +40,12 @@ final class BackgroundReads {
         }
     }
 
-    /** Executes a read, and adds its rest to the wait of the next ones. */
-    void execute(Runnable read) {
+    /** Executes a read, and notes the rest that the reader's next one waits for. */
+    void execute(Object reader, Runnable read) {
         long began = clock.nanos();
         read.run();
         long now = clock.nanos();
-        addRest(pressure.restNanos(now - began), now);
-    }
-
-    private synchronized void addRest(long nanos, long now) {
-        restEndNanos = now + Math.min(owedNanos(now) + nanos, WAIT_NANOS_MAX);
-    }
-
-    private synchronized long owedNanos(long now) {
-        return Math.max(0, restEndNanos - now);
+        restEndNanos.values().removeIf(end -> end - now <= 0);
+        restEndNanos.put(reader, now + Math.min(pressure.restNanos(now - began), WAIT_NANOS_MAX));
     }
 }

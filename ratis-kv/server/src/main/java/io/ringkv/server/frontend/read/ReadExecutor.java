@@ -111,7 +111,9 @@ public final class ReadExecutor {
         }
         if (read.isBackground()) {
             background.queueInTurn(
-                    read.exchange().deadlineNanos(), () -> (isHeavy(read) ? heavyReads : lightReads).offer(read));
+                    read.backgroundReader(),
+                    read.exchange().deadlineNanos(),
+                    () -> (isHeavy(read) ? heavyReads : lightReads).offer(read));
             return;
         }
         if (read.watch() == null && !read.isProof()) {
@@ -321,7 +323,7 @@ public final class ReadExecutor {
         @Override
         public void execute() {
             if (isBackground()) {
-                background.execute(() -> runQueued(this));
+                background.execute(backgroundReader(), () -> runQueued(this));
             } else {
                 runQueued(this);
             }

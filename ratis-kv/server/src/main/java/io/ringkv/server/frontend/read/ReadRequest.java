@@ -20,6 +20,7 @@ import io.ringkv.shard.ShardMeta;
 import io.ringkv.shard.TransactionTable;
 import io.ringkv.store.engine.EngineClosedException;
 import io.ringkv.store.read.ShardReader;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -119,6 +120,11 @@ abstract class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
         return parsed != null
                 && ((parsed.message() instanceof ScanAtOp scan && scan.getScan().getBackground())
                         || (parsed.message() instanceof KeyspaceReadOp keyspace && keyspace.getBackground()));
+    }
+
+    /** Identifies the reader of such pages, without keeping its stream or the replica from being collected. */
+    Object backgroundReader() {
+        return List.of(client().hashCode(), replica.shard());
     }
 
     /** Whether the replica has applied the revision that the client has seen. */

@@ -18,6 +18,7 @@ import io.ringkv.store.engine.EngineClosedException;
 import io.ringkv.store.engine.ShardEngines;
 import io.ringkv.store.read.ShardReader;
 import io.ringkv.store.split.ChildCopy;
+import io.ringkv.store.storage.BackgroundPace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -155,7 +156,10 @@ public final class CopyHalfAction implements InstructionAction {
         }
         discard(order.group());
         if (!built) {
-            built = finish(ChildCopy.afterSplit(source(parent), child, target(order.group())), order, child);
+            // The child's keys are unavailable until this copy is finished.
+            try (BackgroundPace.Hurry unused = engines.counters().pace().hurry()) {
+                built = finish(ChildCopy.afterSplit(source(parent), child, target(order.group())), order, child);
+            }
         }
         if (!built) {
             throw new RefusedException("the parent dropped the handover during the copy");

@@ -12,6 +12,7 @@ final class BackgroundReadsTest {
 
     private final List<Long> waitsMillis = new ArrayList<>();
     private long now;
+    private String reader = "first";
 
     /** Its probes never run, so the share stays at a quarter once there is a request. */
     private final EventLoopLag pressure = new EventLoopLag(() -> now, (probe, nanos) -> {});
@@ -23,7 +24,7 @@ final class BackgroundReadsTest {
     });
 
     private void read(long workMillis, long timeoutMillis) {
-        reads.queueInTurn(now + timeoutMillis * MS, () -> reads.execute(() -> now += workMillis * MS));
+        reads.queueInTurn(reader, now + timeoutMillis * MS, () -> reads.execute(reader, () -> now += workMillis * MS));
     }
 
     @Test
@@ -35,6 +36,16 @@ final class BackgroundReadsTest {
         read(10, 5_000);
         read(10, 5_000);
         assertThat(waitsMillis).containsExactly(30L);
+    }
+
+    @Test
+    void aReaderDoesNotRestForTheWorkOfAnother() {
+        pressure.noteRequest();
+        read(100, 5_000);
+        reader = "second";
+        read(1, 5_000);
+        read(1, 5_000);
+        assertThat(waitsMillis).containsExactly(3L);
     }
 
     @Test
