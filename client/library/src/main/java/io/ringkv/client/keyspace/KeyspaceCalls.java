@@ -7,6 +7,8 @@ import com.google.protobuf.Parser;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.Feature;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
@@ -28,6 +30,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /**
@@ -61,18 +64,20 @@ public final class KeyspaceCalls {
     }
 
     public CompletableFuture<KeyspacePage> read(KeyspaceReadOp.Builder read) {
-        return call(
-                        OperationType.OPERATION_TYPE_KEYSPACE_READ,
-                        read.setName(name).build())
-                .thenApply(reply -> body(KeyspacePage.parser(), reply));
+        return read(read.setName(name).build(), Consistency.CONSISTENCY_LINEARIZABLE);
     }
 
     /** Reads the state of any replica, which may be old. */
     public CompletableFuture<KeyspacePage> readStale(KeyspaceReadOp.Builder read) {
-        return call(
+        return read(read.setName(name).build(), Consistency.CONSISTENCY_STALE);
+    }
+
+    private CompletableFuture<KeyspacePage> read(KeyspaceReadOp read, Consistency consistency) {
+        return callOrLegacy(
                         OperationType.OPERATION_TYPE_KEYSPACE_READ,
-                        read.setName(name).build(),
-                        Consistency.CONSISTENCY_STALE)
+                        read,
+                        LegacyKeyspaceOps::withoutAccessVersion,
+                        consistency)
                 .thenApply(reply -> body(KeyspacePage.parser(), reply));
     }
 
@@ -82,11 +87,33 @@ public final class KeyspaceCalls {
     }
 
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
-        return call(
+        return callOrLegacy(
                 write.hasRenew()
                         ? OperationType.OPERATION_TYPE_KEYSPACE_RENEW
                         : OperationType.OPERATION_TYPE_KEYSPACE_WRITE,
-                write.setName(name).build());
+                write.setName(name).build(),
+                LegacyKeyspaceOps::withoutAccessVersion,
+                Consistency.CONSISTENCY_LINEARIZABLE);
+    }
+
+    /**
+     * Sends the operation, or its form for release 0.6 if the cluster may still have such servers. That form lacks a
+     * check of access, so a client without a shard map does not guess: it sends the present form, and the other only
+     * after a refusal.
+     */
+    private <T extends MessageLite> CompletableFuture<Reply> callOrLegacy(
+            OperationType type, T operation, UnaryOperator<T> legacy, Consistency consistency) {
+        int level = calls.level();
+        if (level != FeatureLevel.LOWEST) {
+            return call(
+                    type, Feature.KEYSPACE_LIVES.isActive(level) ? operation : legacy.apply(operation), consistency);
+        }
+        return call(type, operation, consistency)
+                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof RingKvException refusal
+                                && refusal.code() == ErrorCode.OPERATION_UNSUPPORTED
+                                && !Feature.KEYSPACE_LIVES.isActive(calls.level())
+                        ? call(type, legacy.apply(operation), consistency)
+                        : CompletableFuture.failedFuture(failure));
     }
 
     /** Whether a transaction exceeds what one operation may have, in bytes or in elements. */

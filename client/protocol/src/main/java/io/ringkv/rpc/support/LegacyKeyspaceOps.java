@@ -2,11 +2,13 @@ package io.ringkv.rpc.support;
 
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceReadOp;
+import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.MirrorStep;
 
 /**
- * Lets mirrors and restores work in a cluster below feature level 7, which may have servers of release 0.6. For
- * RingKV's own servers and tools; not API. Pure.
+ * Lets the etcd port, mirrors and restores work in a cluster below feature level 7, which may have servers of release
+ * 0.6. For RingKV's own servers and tools; not API. Pure.
  */
 public final class LegacyKeyspaceOps {
     private LegacyKeyspaceOps() {}
@@ -21,6 +23,16 @@ public final class LegacyKeyspaceOps {
                 || step.hasAbandon()
                 || step.hasCheckedUsers()
                 || !withoutLineages(operation).equals(operation);
+    }
+
+    /** Release 0.6 refuses this field. */
+    public static KeyspaceReadOp withoutAccessVersion(KeyspaceReadOp read) {
+        return read.toBuilder().clearAccessVersion().build();
+    }
+
+    /** Release 0.6 refuses this field. */
+    public static KeyspaceWriteOp withoutAccessVersion(KeyspaceWriteOp write) {
+        return write.toBuilder().clearAccessVersion().build();
     }
 
     /** Leaves out the fields that only add a record or a check. */

@@ -6,8 +6,13 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.lab.run.LoadOptions;
 import io.ringkv.lab.run.RunResult;
 import io.ringkv.lab.workload.WorkloadKind;
+import io.ringkv.rpc.ServerStatus;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -55,6 +60,7 @@ final class RollingUpgradeIT extends UpgradeSteps {
         awaitArchived(OLD_FOLLOW, "old");
 
         restart("n1", NEW);
+        useEachEtcdPort();
         awaitEveryServerLeadsAndFollows();
         awaitArchived(OLD_FOLLOW, "mixed");
         cluster.stop(OLD_FOLLOW);
@@ -91,6 +97,31 @@ final class RollingUpgradeIT extends UpgradeSteps {
         assertThat(mixed.get().figures().errors()).isEmpty();
         assertCorrect(bank.get());
         assertCorrect(etcd.get());
+    }
+
+    /**
+     * The restarted node leads nothing yet, so its port needs a leader of the old release. The etcd load does not tell
+     * a refusal from a restart.
+     */
+    private void useEachEtcdPort() throws Exception {
+        await(
+                "all etcd ports are open",
+                seen -> seen.servers().stream()
+                        .allMatch(server -> server.getVitals().containsEtcdAddresses("etcd")));
+        HttpClient client =
+                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+        for (ServerStatus server : view.servers()) {
+            for (String method : List.of("put", "range")) {
+                URI route =
+                        URI.create("http://" + server.getVitals().getEtcdAddressesOrThrow("etcd") + "/v3/kv/" + method);
+                HttpResponse<String> reply = client.send(
+                        HttpRequest.newBuilder(route)
+                                .POST(HttpRequest.BodyPublishers.ofString("{\"key\": \"bWl4ZWQ=\"}"))
+                                .build(),
+                        HttpResponse.BodyHandlers.ofString());
+                assertThat(reply.statusCode()).as("%s: %s", route, reply.body()).isEqualTo(200);
+            }
+        }
     }
 
     private void follow(String name, Path distribution) throws IOException {
