@@ -10,11 +10,9 @@ aot_cache() { # distribution, yes or later to make a cache that is missing or ou
   [ "${JAVA_MAJOR:-0}" -ge 25 ] && [[ $2 = yes || $3 = server ]] && class_data_locate "$1" aot || return 0
   [ "$3" != server ] || aot_suits_options || return 0
   [[ $2 = no || $installed = yes ]] || aot_tried "$1" "$archive" || aot_make "$1" "$archive" "$2" || true
-  if [[ $3 = server && -s $archive ]] && class_data_usable "$1" "$archive"; then
+  if [ "$3" = server ] && class_data_usable "$1" "$archive" && aot_is_intact "$archive"; then
     # The JVM runs without a cache that does not fit, and reports that as an error.
     CLASS_DATA=(-Xlog:disable '-Xlog:all=warning,cds*=off,aot*=off:stderr' "-XX:AOTCache=$archive")
-    # Without the checksum, a damaged cache would crash the JVM.
-    CLASS_DATA+=(-XX:+VerifySharedSpaces)
     # Mapped at another address, the whole cache would be copied into private memory.
     CLASS_DATA+=(-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
   fi
@@ -26,10 +24,16 @@ aot_suits_options() {
   [[ ! " ${user[*]:-}" =~ $unsuited ]]
 }
 
-# Like class_data_tried. A cache is also trained again if it has been deleted, or its Java was replaced.
+# Like class_data_tried. A cache is also trained again if it has been deleted or damaged, or its Java was replaced.
 aot_tried() { # distribution, cache
-  class_data_tried "$1" "$2" && [[ -s $2 || -s $2.tried ]] && [ -z "$(find -L "$JAVA" -cnewer "$2.tried" 2>/dev/null)" ]
+  class_data_tried "$1" "$2" && [ -z "$(find -L "$JAVA" -cnewer "$2.tried" 2>/dev/null)" ] && { [ -s "$2.tried" ] || aot_is_intact "$2"; }
 }
+
+# A damaged cache would stop the JVM at every start, even with the JVM's own verification.
+aot_is_intact() { # cache
+  local sum
+  read -r sum <"$1.sum" && [ "$(cksum <"$1")" = "$sum" ]
+} 2>/dev/null
 
 aot_make() { # distribution, cache, yes or later
   if [ "$3" = later ]; then
@@ -46,11 +50,12 @@ aot_make() { # distribution, cache, yes or later
   ) 7>"${2%/*}/aot.lock"
 }
 
-# Whether the two JVMs of the training and their files fit beside the node.
+# Whether the two JVMs of the training and their files fit beside the node. A node may use four fifths of a memory limit, and becomes
+# read-only on a disk that is 90 % full.
 aot_has_room() { # cache
-  local name kib
-  class_data_has_memory && mkdir -p "${1%/*}" || return 1
-  [ "$(df -Pk "${1%/*}" | awk 'NR == 2 { print $4 }')" -ge $((2 << 20)) ] || return 1
+  local name kib memory_limit
+  find_memory_limit && [ "${memory_limit:-8192}" -ge 8192 ] && mkdir -p "${1%/*}" || return 1
+  df -Pk "${1%/*}" | awk 'NR == 2 { exit !($4 > 2 ^ 25 || $4 - 2 ^ 20 > 0.15 * ($3 + $4)) }' || return 1
   while read -r name kib _; do
     [[ $name != MemAvailable: || $kib -ge $((2 << 20)) ]] || return 1
   done <"${RINGKV_TOOLCHAIN_ROOT:-}/proc/meminfo"
@@ -73,7 +78,7 @@ aot_train() { # distribution, cache
     mkdir -m 700 "$new.data" \
       && "${limit[@]}" "${jvm[@]}" -XX:TieredStopAtLevel=1 io.ringkv.app.training.Training "$new.data" "$new.recording" "${jvm[@]}" \
       && "${limit[@]}" "${jvm[@]}" "${create[@]}" "-XX:AOTConfiguration=$new.recording" "-XX:AOTCache=$new" \
-      && { sync "$new" || true; } && mv -f "$new" "$2" && result=''
+      && cksum <"$new" >"$2.sum" && mv -f "$new" "$2" && result=''
   } >"${2%/*}/aot.log" 2>&1 </dev/null 7>&- || true
   rm -rf "$new" "$new".*
   printf %s "$result" >"$2.tried"

@@ -97,6 +97,8 @@ public final class Training {
                 // The shards outgrow this, so that both kinds of snapshot are trained.
                 "snapshot.copy-max",
                 "4MiB",
+                "disk.read-only",
+                "100",
                 "base-port",
                 "0",
                 "etcd.port",

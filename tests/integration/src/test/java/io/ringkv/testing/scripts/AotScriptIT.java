@@ -67,10 +67,9 @@ final class AotScriptIT {
     }
 
     @Test
-    void anEmptiedCacheIsNotUsedAndIsTrainedAgain() throws Exception {
+    void aDamagedCacheIsNotUsedAndIsTrainedAgain() throws Exception {
         String options = run("make", "node");
-        assertThat(options).contains("-XX:+VerifySharedSpaces");
-        Files.writeString(Path.of(options.replaceAll("(?s).*" + CACHE + "(\\S+).*", "$1")), "");
+        Files.writeString(Path.of(options.replaceAll("(?s).*" + CACHE + "(\\S+).*", "$1")), "cachx\n");
 
         assertThat(run("keep", "node")).doesNotContain(CACHE);
         assertThat(run("make", "node")).contains("training the AOT cache", CACHE);

@@ -26,6 +26,7 @@ final class FreshMachine {
             "bash",
             "cat",
             "chmod",
+            "cksum",
             "cp",
             "cut",
             "date",

@@ -145,7 +145,15 @@ public final class CopyHalfAction implements InstructionAction {
      *
      * @throws RefusedException if the handover no longer stands
      */
-    synchronized void finish(Order order, HostedReplica parent, ChildState child) throws IOException, RefusedException {
+    void finish(Order order, HostedReplica parent, ChildState child) throws IOException, RefusedException {
+        // The child's keys are unavailable until then, also while an early copy still holds the monitor.
+        try (BackgroundPace.Hurry unused = engines.counters().pace().hurry()) {
+            finishAlone(order, parent, child);
+        }
+    }
+
+    private synchronized void finishAlone(Order order, HostedReplica parent, ChildState child)
+            throws IOException, RefusedException {
         Running present = running;
         boolean built = false;
         if (present != null
@@ -156,10 +164,7 @@ public final class CopyHalfAction implements InstructionAction {
         }
         discard(order.group());
         if (!built) {
-            // The child's keys are unavailable until this copy is finished.
-            try (BackgroundPace.Hurry unused = engines.counters().pace().hurry()) {
-                built = finish(ChildCopy.afterSplit(source(parent), child, target(order.group())), order, child);
-            }
+            built = finish(ChildCopy.afterSplit(source(parent), child, target(order.group())), order, child);
         }
         if (!built) {
             throw new RefusedException("the parent dropped the handover during the copy");
