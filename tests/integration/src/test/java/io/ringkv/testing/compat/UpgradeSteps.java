@@ -9,6 +9,7 @@ import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.jvm.Warmth;
 import io.ringkv.lab.run.FaultInjector;
 import io.ringkv.lab.run.LabRun;
 import io.ringkv.lab.run.LiveCounts;
@@ -155,6 +156,8 @@ abstract class UpgradeSteps {
     void awaitEveryServerLeadsAndFollows() {
         await(
                 "every server leads a shard",
+                // A restarted server gets no leadership while it is cold.
+                PATIENCE.plusMillis(Warmth.COLD_MILLIS_MAX),
                 seen -> Readiness.problems(seen).isEmpty()
                         && seen.servers().stream().allMatch(server -> seen.leaders(server) == 1));
         awaitReplication();
@@ -194,8 +197,12 @@ abstract class UpgradeSteps {
 
     /** Polls the leading manager's status, and leaves the one that meets the condition in {@link #view}. */
     void await(String what, Predicate<ClusterView> condition) {
+        await(what, PATIENCE, condition);
+    }
+
+    private void await(String what, Duration patience, Predicate<ClusterView> condition) {
         EmbeddedCluster.await(
-                PATIENCE,
+                patience,
                 () -> {
                     try {
                         view = new ClusterView(client.blocking().status(ReadOptions.defaults()));
