@@ -15,7 +15,7 @@ import java.util.function.ToLongFunction;
  * cannot leave a shard without a candidate, or move a leader back and forth.
  */
 public final class Warmth {
-    /** The uptime of a server that does not tell its own, as before release 0.7. It counts as warm. */
+    /** The uptime of a server that does not tell its own. It counts as warm. */
     public static final long UNKNOWN_MILLIS = Long.MAX_VALUE;
 
     /** After this time, a loaded server has compiled its busiest code. */

@@ -8,6 +8,7 @@ import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.rpc.FsyncTimes;
 import io.ringkv.rpc.HeartbeatRequest;
+import io.ringkv.rpc.Vitals;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
@@ -172,9 +173,12 @@ public final class LeaderHandicaps {
 
     private long uptimeMillis(ServerId server) {
         HeartbeatRequest heartbeat = heartbeats.latest(server);
-        return heartbeat != null && heartbeat.getVitals().hasJvmUptimeMillis()
-                ? heartbeat.getVitals().getJvmUptimeMillis()
-                : Warmth.UNKNOWN_MILLIS;
+        Vitals vitals = heartbeat == null ? Vitals.getDefaultInstance() : heartbeat.getVitals();
+        if (vitals.hasJvmUptimeMillis()) {
+            return vitals.getJvmUptimeMillis();
+        }
+        // Release 0.6 tells only the uptime of its server, which is nearly the same.
+        return vitals.hasTraffic() ? vitals.getTraffic().getUptimeMillis() : Warmth.UNKNOWN_MILLIS;
     }
 
     /** The servers that have a handicap in some shard. */
