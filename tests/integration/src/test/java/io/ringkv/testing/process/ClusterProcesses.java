@@ -38,10 +38,12 @@ final class ClusterProcesses implements AutoCloseable {
     private final Path directory;
     private final int basePort;
     private final List<String> shape;
+    private final Map<String, String> environment;
     /** When the tests are broken off, nothing may be left behind. */
     private final Thread atExit = new Thread(this::killAll);
 
-    private ClusterProcesses(Path root, int basePort, List<String> shape) {
+    private ClusterProcesses(Path root, int basePort, List<String> shape, Map<String, String> environment) {
+        this.environment = environment;
         this.shape = shape;
         this.root = root;
         this.directory = root.resolve("cluster");
@@ -55,7 +57,13 @@ final class ClusterProcesses implements AutoCloseable {
 
     /** Starts a cluster with these options of {@code scripts/cluster up}. */
     static ClusterProcesses start(Path root, String... shape) {
-        ClusterProcesses cluster = new ClusterProcesses(root, ClusterPorts.freeBase("127.0.0.1"), List.of(shape));
+        return start(root, ENVIRONMENT, shape);
+    }
+
+    /** Likewise, with other variables for the processes. */
+    static ClusterProcesses start(Path root, Map<String, String> environment, String... shape) {
+        ClusterProcesses cluster =
+                new ClusterProcesses(root, ClusterPorts.freeBase("127.0.0.1"), List.of(shape), environment);
         Runtime.getRuntime().addShutdownHook(cluster.atExit);
         try {
             cluster.up();
@@ -102,7 +110,7 @@ final class ClusterProcesses implements AutoCloseable {
     private void script(String command, String... arguments) {
         List<String> words = new ArrayList<>(List.of(SCRIPT.toString(), command, "--dir", directory.toString()));
         words.addAll(List.of(arguments));
-        try (CommandRun run = CommandRun.start(root, ENVIRONMENT, words)) {
+        try (CommandRun run = CommandRun.start(root, environment, words)) {
             if (run.exitCode() != 0) {
                 throw new AssertionError(words + " ended with " + run.exitCode() + "\n" + run.said());
             }
@@ -123,6 +131,15 @@ final class ClusterProcesses implements AutoCloseable {
                 .flatMap(base -> Stream.of(base, base + 1, base + 2))
                 .map(port -> new HostPort("127.0.0.1", port))
                 .toList();
+    }
+
+    /** The port at this offset of the server or node with this number, from 1. */
+    HostPort port(int number, int offset) {
+        return new HostPort("127.0.0.1", basePort + 10 * (number - 1) + offset);
+    }
+
+    Path directoryOf(String id) {
+        return directory.resolve(id);
     }
 
     /** All that a process has logged. */
