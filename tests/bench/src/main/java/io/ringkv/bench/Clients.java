@@ -12,7 +12,10 @@ import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** The generator's clients. Each has written and read before it is handed out, so no window pays for a connection or a session. */
+/**
+ * The generator's clients. Each has written and read before it is handed out, so no window pays for a connection or a
+ * session.
+ */
 final class Clients {
     /** Enough to reach every shard of a default cluster. */
     private static final int PROBED_KEYS = 12;

@@ -154,7 +154,9 @@ final class EtcdTarget implements FeatureTarget {
         return reply.thenAccept(response -> Target.checkFound(key, response.getKvsCount() == 1));
     }
 
-    /** Two round trips: one reads the accounts, one writes them if they are unchanged and otherwise reads them again. */
+    /**
+     * Two round trips: one reads the accounts, one writes them if they are unchanged and otherwise reads them again.
+     */
     @Override
     public CompletableFuture<?> add(Map<Bytes, Integer> amounts) {
         List<RequestOp> reads = amounts.keySet().stream()
@@ -234,7 +236,10 @@ final class EtcdTarget implements FeatureTarget {
         return reply;
     }
 
-    /** Uses etcd's lock service. Each waiter keeps its lease from one acquisition to the next, like a session of etcd's client. */
+    /**
+     * Uses etcd's lock service. Each waiter keeps its lease from one acquisition to the next, like a session of etcd's
+     * client.
+     */
     @Override
     public CompletableFuture<?> lockAndRelease(Bytes name) {
         return lease().thenCompose(lease -> {

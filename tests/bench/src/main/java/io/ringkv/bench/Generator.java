@@ -100,7 +100,10 @@ public final class Generator {
         };
     }
 
-    /** Writes every n-th key, in key order. A put that fails is counted and repeated, because later steps read every key. */
+    /**
+     * Writes every n-th key, in key order. A put that fails is counted and repeated, because later steps read every
+     * key.
+     */
     private Figures load(int stride) throws Exception {
         Target target = clients.first();
         LongAdder failures = new LongAdder();

@@ -26,7 +26,10 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Measures the steps that need nothing but a client, most of them with the closed loop of {@code ringkv bench}. Used by one thread. */
+/**
+ * Measures the steps that need nothing but a client, most of them with the closed loop of {@code ringkv bench}. Used by
+ * one thread.
+ */
 final class Loads {
     private static final int ACCOUNTS = 1_000;
     private static final int IDLE_WATCHES = 10_000;

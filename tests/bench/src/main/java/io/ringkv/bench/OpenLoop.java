@@ -70,7 +70,10 @@ final class OpenLoop {
         return new Figures().with("rate", (calls.get() - before) / seconds);
     }
 
-    /** Stops sending, waits for all replies, and returns the figures of the phases since the last report as {@code PHASE.NAME}. */
+    /**
+     * Stops sending, waits for all replies, and returns the figures of the phases since the last report as
+     * {@code PHASE.NAME}.
+     */
     Figures report() {
         endPhase.run();
         while (unanswered.get() > 0) {

@@ -16,7 +16,10 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** One connection to a Redis port. The commands of concurrent callers form a pipeline. A broken connection ends the benchmark. */
+/**
+ * One connection to a Redis port. The commands of concurrent callers form a pipeline. A broken connection ends the
+ * benchmark.
+ */
 final class RedisTarget implements Target {
     private final InputStream in;
     private final OutputStream out;

@@ -24,7 +24,9 @@ public final class RheaKvServer {
 
     private RheaKvServer() {}
 
-    /** Arguments: own address, the addresses of all servers, data directory, and optionally the memory limit in bytes. */
+    /**
+     * Arguments: own address, the addresses of all servers, data directory, and optionally the memory limit in bytes.
+     */
     public static void main(String[] args) throws InterruptedException {
         RegionEngineOptions engine = new RegionEngineOptions();
         engine.setRegionId(REGION);
@@ -51,7 +53,10 @@ public final class RheaKvServer {
         Thread.currentThread().join();
     }
 
-    /** Under a limit of 1 GiB, the default queues and buffer pools fill the heap, and the default memtables exceed the rest. */
+    /**
+     * Under a limit of 1 GiB, the default queues and buffer pools fill the heap, and the default memtables exceed the
+     * rest.
+     */
     private static NodeOptions fitMemory(long memoryBytes) {
         System.setProperty("jraft.max_collector_size_per_thread", "0");
         NodeOptions nodes = new NodeOptions();

@@ -83,7 +83,10 @@ final class RingKvTarget implements FeatureTarget {
         };
     }
 
-    /** Fills a queue, takes an eighth of its items by scanning for the first key and deleting it, and returns their number. */
+    /**
+     * Fills a queue, takes an eighth of its items by scanning for the first key and deleting it, and returns their
+     * number.
+     */
     int runQueue(String prefix, int items) {
         for (int first = 0; first < items; first += STARTING_MAX) {
             IntStream.range(first, Math.min(items, first + STARTING_MAX))

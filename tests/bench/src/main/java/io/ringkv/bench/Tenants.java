@@ -17,7 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
-/** The clients of the keyspaces that scripts/lib/bench-store.sh creates. Each has a lease, and watches the key that it writes. Used by one thread. */
+/**
+ * The clients of the keyspaces that scripts/lib/bench-store.sh creates. Each has a lease, and watches the key that it
+ * writes. Used by one thread.
+ */
 final class Tenants {
     private static final Bytes KEY = Bytes.utf8("key");
     private static final int CALLS_PER_SECOND = 500;
@@ -42,7 +45,10 @@ final class Tenants {
         }
     }
 
-    /** Sends puts and gets at a fixed rate, each to one of so many keyspaces, and measures the cores that the servers use. */
+    /**
+     * Sends puts and gets at a fixed rate, each to one of so many keyspaces, and measures the cores that the servers
+     * use.
+     */
     Figures pace(int keyspaces, Duration window, ProcessCpu cpu) throws IOException, InterruptedException {
         OpenLoop load = new OpenLoop(anyOf(clients.subList(0, keyspaces)), data);
         load.begin("lead-in", CALLS_PER_SECOND, true);

@@ -8,15 +8,17 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 
-/** Measures how long the events of a put take to reach all watchers of its key. The next put waits for the last of them. */
+/**
+ * Measures how long the events of a put take to reach all watchers of its key. The next put waits for the last of them.
+ */
 final class WatchLatency {
     private static final Bytes KEY = Bytes.utf8("watched");
 
     private WatchLatency() {}
 
     /**
-     * Returns the sorted nanoseconds from sending a put to each of its events. Measures at least one put, after at least
-     * one that is not measured. A missing event ends the benchmark.
+     * Returns the sorted nanoseconds from sending a put to each of its events. Measures at least one put, after at
+     * least one that is not measured. A missing event ends the benchmark.
      */
     static long[] measure(FeatureTarget target, int watchers, Bytes value, Duration lead, Duration window)
             throws InterruptedException {

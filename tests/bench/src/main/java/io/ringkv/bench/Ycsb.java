@@ -16,7 +16,9 @@ import site.ycsb.WorkloadException;
 import site.ycsb.measurements.Measurements;
 import site.ycsb.workloads.CoreWorkload;
 
-/** YCSB's core workload on {@link YcsbBinding}. It runs in the generator, so that its client is as warm as the others. */
+/**
+ * YCSB's core workload on {@link YcsbBinding}. It runs in the generator, so that its client is as warm as the others.
+ */
 final class Ycsb {
     private static final int LOAD_THREADS = 64;
 

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 
-/** Implements {@code scripts/bench run} and {@code publish}: measures tables one after the other, and writes each when it is done. */
+/**
+ * Implements {@code scripts/bench run} and {@code publish}: measures tables one after the other, and writes each when
+ * it is done.
+ */
 public final class Driver {
     static final String MACHINE = "machine";
 

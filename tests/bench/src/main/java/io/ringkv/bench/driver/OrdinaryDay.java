@@ -5,7 +5,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Measures what a client at a modest, fixed rate sees while the members start, run, are restarted, crash and are overloaded. */
+/**
+ * Measures what a client at a modest, fixed rate sees while the members start, run, are restarted, crash and are
+ * overloaded.
+ */
 final class OrdinaryDay {
     private final Cluster cluster;
     private final Options options;

@@ -4,7 +4,9 @@ package io.ringkv.bench.driver;
 final class Page {
     private Page() {}
 
-    /** Returns the page with new text between a table's markers; throws IllegalArgumentException unless it has one pair. */
+    /**
+     * Returns the page with new text between a table's markers; throws IllegalArgumentException unless it has one pair.
+     */
     static String replace(String page, String table, String text) {
         String begin = "<!-- bench:" + table + " -->\n";
         String end = "<!-- /bench:" + table + " -->";

@@ -1,11 +1,11 @@
 package io.ringkv.bench.driver;
-import java.util.DoubleSummaryStatistics;
 
 import io.ringkv.bench.Figures;
 import io.ringkv.bench.driver.Table.Column;
 import io.ringkv.bench.driver.Table.Row;
 import io.ringkv.cli.bench.Plot;
 import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -34,7 +34,8 @@ record Report(Table table, List<Sample> samples) {
         if (!table.axis().isEmpty()) {
             text.append("\n![Plots of the table above](" + plotFile() + ")\n");
         }
-        String legend = text.indexOf(ABOUT_EQUAL) < 0 ? "" : ABOUT_EQUAL + ": its rounds overlap those of the first column.\n";
+        String legend =
+                text.indexOf(ABOUT_EQUAL) < 0 ? "" : ABOUT_EQUAL + ": its rounds overlap those of the first column.\n";
         return text + "\n" + method(command) + "\n" + legend + conditions + idleStores() + losses() + failures();
     }
 
@@ -56,7 +57,9 @@ record Report(Table table, List<Sample> samples) {
         return cells;
     }
 
-    /** Whether the rounds of a column overlap those of the first, so that the difference of their medians shows nothing. */
+    /**
+     * Whether the rounds of a column overlap those of the first, so that the difference of their medians shows nothing.
+     */
     private boolean isWithinSpread(Column column, Row row) {
         Column first = table.columns().get(0);
         if (column.equals(first) || !table.axis().isEmpty()) {
@@ -68,7 +71,9 @@ record Report(Table table, List<Sample> samples) {
     }
 
     private DoubleSummaryStatistics spread(Column column, Row row) {
-        return byRound(column, row).values().stream().mapToDouble(Double::doubleValue).summaryStatistics();
+        return byRound(column, row).values().stream()
+                .mapToDouble(Double::doubleValue)
+                .summaryStatistics();
     }
 
     /** Each is taken within a round, so that a slow phase of the machine affects both sides. Sorted. */
@@ -94,7 +99,8 @@ record Report(Table table, List<Sample> samples) {
         Options options = table.options();
         String rounds = options.number("--rounds") == 1
                 ? "One round"
-                : "Medians of " + options.text("--rounds") + (table.stores().size() > 1 && table.schedule() != Table.Schedule.ALONE ? " alternating" : "")
+                : "Medians of " + options.text("--rounds")
+                        + (table.stores().size() > 1 && table.schedule() != Table.Schedule.ALONE ? " alternating" : "")
                         + " rounds";
         String data = table.name().equals("start")
                 ? ""

@@ -1,5 +1,4 @@
 package io.ringkv.bench.driver;
-import java.util.Comparator;
 
 import io.ringkv.bench.Figures;
 import io.ringkv.bench.Step;
@@ -11,12 +10,16 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/** Measures one table: its stores run as its {@link Schedule} says. A store that the last table has left running is used again. Used once, by one thread. */
+/**
+ * Measures one table: its stores run as its {@link Schedule} says. A store that the last table has left running is used
+ * again. Used once, by one thread.
+ */
 final class Rounds {
     private static final int PORTS_PER_STORE = 100;
     private static final int WARM_UP_PASSES = 2;
@@ -57,10 +60,14 @@ final class Rounds {
         return new Report(table, List.copyOf(samples));
     }
 
-    /** A store that still runs comes first, and otherwise RingKV comes last, so that the next table need not warm it up again. */
+    /**
+     * A store that still runs comes first, and otherwise RingKV comes last, so that the next table need not warm it up
+     * again.
+     */
     private void runEachAlone() throws Exception {
         List<Store> stores = new ArrayList<>(table.stores());
-        stores.sort(Comparator.comparing((Store store) -> !running.containsKey(store)).thenComparing(Store::isRingKv));
+        stores.sort(Comparator.comparing((Store store) -> !running.containsKey(store))
+                .thenComparing(Store::isRingKv));
         for (Store store : stores) {
             for (Store other : List.copyOf(running.keySet())) {
                 if (!other.equals(store)) {

@@ -16,7 +16,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Carries out steps on one cluster. The generator measures the loads, and this class what happens to the servers. Used by one thread. */
+/**
+ * Carries out steps on one cluster. The generator measures the loads, and this class what happens to the servers. Used
+ * by one thread.
+ */
 final class Steps {
     private static final Pattern LEADS = Pattern.compile("(?s)\"member_id\":\\s*\"(\\d+)\".*\"leader\":\\s*\"\\1\"");
     private static final String ETCD_PUT = "{\"key\": \"YQ==\"}";

@@ -72,7 +72,10 @@ record Store(
         return program == Program.RINGKV || program == Program.BASELINE;
     }
 
-    /** How long it runs under load before it is measured. Only code that a JIT compiler has not seen yet needs all of {@code --warm-up}. */
+    /**
+     * How long it runs under load before it is measured. Only code that a JIT compiler has not seen yet needs all of
+     * {@code --warm-up}.
+     */
     Duration warmUp(Options options, boolean isNew) {
         return options.time("--warm-up").dividedBy(isNew && program != Program.ETCD ? 1 : 6);
     }

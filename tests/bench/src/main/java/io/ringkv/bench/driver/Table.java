@@ -15,7 +15,9 @@ record Table(String name, Schedule schedule, Options options, List<Column> colum
     enum Schedule {
         /** Each store is started, loaded and warmed up once, and has all its rounds while no other store runs. */
         ALONE,
-        /** Likewise, but the stores keep running and take turns in each round. For stores that cost the same when idle. */
+        /**
+         * Likewise, but the stores keep running and take turns in each round. For stores that cost the same when idle.
+         */
         SIDE_BY_SIDE,
         /** Each turn starts its store, loads it, warms it up, and deletes it at the end. */
         ONE_AT_A_TIME,
@@ -68,7 +70,10 @@ record Table(String name, Schedule schedule, Options options, List<Column> colum
         return columns.stream().map(Column::store).distinct().toList();
     }
 
-    /** The stores in the order of a round. Every second round runs backwards, so that no store always follows the same one. */
+    /**
+     * The stores in the order of a round. Every second round runs backwards, so that no store always follows the same
+     * one.
+     */
     List<Store> turns(int round) {
         List<Store> stores = new ArrayList<>();
         stores().forEach(store -> stores.add(round % 2 == 1 ? stores.size() : 0, store));

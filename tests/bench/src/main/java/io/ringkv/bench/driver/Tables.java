@@ -310,8 +310,9 @@ final class Tables {
     }
 
     /**
-     * Three starts with the paced compilers and one with the JVM's own. Single nodes alternate, because the machine's speed drifts by
-     * more than the difference. Clusters run alone, because nine idle nodes would take too much of the CPU time.
+     * Three starts with the paced compilers and one with the JVM's own. Single nodes alternate, because the machine's
+     * speed drifts by more than the difference. Clusters run alone, because nine idle nodes would take too much of the
+     * CPU time.
      */
     private static Table jit(Builder table, Store paced, Schedule schedule, String rounds) {
         Map<String, String> unpaced = new HashMap<>(paced.environment());
