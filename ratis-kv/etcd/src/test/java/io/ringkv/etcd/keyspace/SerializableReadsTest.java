@@ -7,6 +7,7 @@ import io.ringkv.admission.Admission;
 import io.ringkv.admission.CpuPressure;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.KeyspaceReadOp;
@@ -22,6 +23,9 @@ class SerializableReadsTest {
     private final List<Long> timeoutSeconds = new ArrayList<>();
     private final ShardCalls unavailable = (ShardCalls) Proxy.newProxyInstance(
             getClass().getClassLoader(), new Class<?>[] {ShardCalls.class}, (proxy, method, arguments) -> {
+                if (method.getName().equals("level")) {
+                    return FeatureLevel.HIGHEST;
+                }
                 timeoutSeconds.add(((OperationRequest) arguments[0]).timeout().toSeconds());
                 return CompletableFuture.failedFuture(new RingKvException(ErrorCode.STARTING, "No answer"));
             });

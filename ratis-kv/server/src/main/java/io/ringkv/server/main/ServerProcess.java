@@ -164,11 +164,7 @@ public final class ServerProcess implements AutoCloseable {
         this.maps = runtime.maps();
         this.meters = metrics().registry();
         this.requests = new FrontendMetrics(meters, config.frontend().slowRequest());
-        this.admission = new Admission(
-                config.etcd().hasFairShares(),
-                config.frontend().slowRequest(),
-                clock,
-                EventLoopLag.of(runtime.loops().group(), clock));
+        this.admission = newAdmission();
         ServerIdentity identity = directory.identity();
         directory.checkLabel(identity.label(), config.label());
         this.cluster = identity.cluster() == null ? ByteString.EMPTY : IdMessages.toBytes(identity.cluster());
@@ -225,6 +221,11 @@ public final class ServerProcess implements AutoCloseable {
         runtime.health().addStartup("caught-up", startup::isOpen);
         startup.start(runtime.newLane(), this::fail);
         agent.start();
+    }
+
+    private Admission newAdmission() {
+        var pressure = EventLoopLag.of(runtime.loops().group(), clock);
+        return new Admission(config.etcd().hasFairShares(), config.frontend().slowRequest(), clock, pressure);
     }
 
     private List<ServerServiceDefinition> clientServices(

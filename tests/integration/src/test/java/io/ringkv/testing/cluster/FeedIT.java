@@ -38,7 +38,7 @@ final class FeedIT {
                 writers.awaitCalls(writers.completed() + 100);
                 cluster.restart(leader);
                 cluster.awaitReady(WAIT);
-                command(cluster, "shard split 1 --wait");
+                Splits.split(cluster.client(), 1);
                 writers.awaitCalls(writers.completed() + 100);
             }
             cluster.awaitReady(WAIT);
