@@ -134,10 +134,10 @@ final class ChurnIT {
     }
 
     private static long allowance(Resource resource) {
-        long names = ROUNDS + ROUNDS / 5;
+        long names = ROUNDS + ROUNDS / 5L;
         long ofNames =
                 resource == Resource.LIVE_HEAP ? NAME_HEAP_BYTES : resource == Resource.MANAGER_STATE ? NAME_BYTES : 0;
-        return Churn.MEASURED_NODES * (resource.tolerance + (names * ofNames >> 10));
+        return Churn.MEASURED_NODES * (resource.tolerance + names * ofNames / 1024);
     }
 
     private static List<Resource> excess(List<Footprint> before, List<Footprint> after) {
