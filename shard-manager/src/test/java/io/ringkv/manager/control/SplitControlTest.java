@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
@@ -13,13 +15,16 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.manager.control.admin.AdminHandler;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.operation.Operation;
+import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.operation.OperationOrder;
 import io.ringkv.manager.operation.OperationStep;
+import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.command.SettleLeaders;
+import io.ringkv.manager.state.command.operation.StartOperation;
 import io.ringkv.manager.state.command.server.MarkServer;
 import io.ringkv.manager.state.command.server.RegisterServer;
 import io.ringkv.manager.state.message.SplitMessages;
@@ -62,6 +67,21 @@ class SplitControlTest extends LeadingManager {
         assertThatThrownBy(() -> split(1, false)).hasMessageContaining("feature level 2");
         assertThatThrownBy(() -> set(SetAutoSplit.newBuilder().setOn(true))).hasMessageContaining("feature level 2");
         assertThat(log.entries).hasSize(entries);
+    }
+
+    @Test
+    void letsTheClientRepeatASplitThatMeetsALeadershipTransfer() {
+        start(2, false);
+        OperationOrder transfer = new OperationOrder(
+                OperationKind.TRANSFER_LEADER, new ShardId(1), null, id(2), "test", Requester.POLICY);
+        var unused = log.propose(new LoggedCommand(2, 1, SELF, controller.term(), 0, new StartOperation(transfer)));
+
+        assertThatThrownBy(() -> split(1, false))
+                .hasMessageContaining("TRANSFER_LEADER")
+                .rootCause()
+                .isInstanceOfSatisfying(
+                        RingKvException.class,
+                        refusal -> assertThat(refusal.family()).isEqualTo(ErrorFamily.UNAVAILABLE));
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.manager.control.leader.ClusterController;
 import io.ringkv.manager.control.split.SplitCheck;
 import io.ringkv.manager.operation.Operation;
+import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.operation.OperationOrder;
 import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.operation.Split;
@@ -53,7 +54,8 @@ final class SplitRequests {
         Token token = Split.middleOf(shard.record().range());
         SplitCheck.Obstacle obstacle = check.obstacle(shard, token, request.getForce());
         if (obstacle != null) {
-            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+            boolean endsSoon = !obstacle.isLasting() && isChangingLeader(shard);
+            throw RingKvException.builder(endsSoon ? ErrorCode.UNAVAILABLE : ErrorCode.SAFETY_REFUSED)
                     .sentence(refusal(shard, obstacle))
                     .advice(obstacle.advice())
                     .build();
@@ -61,6 +63,12 @@ final class SplitRequests {
         Split split = new Split(token, state.nextShard(), controller.newGroup());
         return new StartOperation(OperationOrder.split(
                 shard.record().id(), split, "the lower half becomes shard " + split.child(), Requester.OPERATOR));
+    }
+
+    /** The balancer may move a leader at any time, for about a second. The client then repeats its request. */
+    private boolean isChangingLeader(ManagedShard shard) {
+        Operation running = state.operations().of(shard.record().id());
+        return running != null && running.order().kind() == OperationKind.TRANSFER_LEADER;
     }
 
     /**
