@@ -3,6 +3,8 @@ package io.ringkv.lab.keys;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.testing.lab.history.Function;
@@ -93,7 +95,8 @@ public record KeySpace(String run) {
     }
 
     /**
-     * Names that begin with a letter and lie on all shards as evenly as may be: at least one on each.
+     * Names that begin with a letter and lie on all shards as evenly as may be: at least one on each. Every second name
+     * lies in the lower half of its shard, so that splits move some keys of a workload that uses only a few.
      *
      * @param wanted how many; more if there are more shards
      */
@@ -106,12 +109,20 @@ public record KeySpace(String run) {
         List<String> names = new ArrayList<>();
         for (int i = 0; names.size() < total && i < MOST_TRIES; i++) {
             String name = letter + i;
-            ShardId shard = shardOf(key.apply(name), map);
-            if (shard == null || perShard.merge(shard, 1, Integer::sum) <= most) {
+            Token token = KeyHash.token(key.apply(name).toByteArray());
+            ShardRecord shard = map.shardFor(token);
+            if (shard != null && names.size() % 2 == 0 && !isInLowerHalf(token, shard.range())) {
+                continue;
+            }
+            if (shard == null || perShard.merge(shard.id(), 1, Integer::sum) <= most) {
                 names.add(name);
             }
         }
         return List.copyOf(names);
+    }
+
+    private static boolean isInLowerHalf(Token token, TokenRange range) {
+        return new TokenRange(range.startExclusive(), token).fraction() < range.fraction() / 2;
     }
 
     /** Text of a value. */

@@ -3,7 +3,14 @@ package io.ringkv.lab.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.Bytes;
+import io.ringkv.client.backup.FakeShards;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.shardmap.ShardMap;
+import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 /** Where the keys of a run lie. */
@@ -23,7 +30,23 @@ final class KeySpaceTest {
         assertThat(token(space.key("r2"))).isNotEqualTo(token(space.key("r1")));
     }
 
-    private static Object token(Bytes key) {
+    /** The workload of locks uses only its first six names, and must still see a key that a split has moved. */
+    @Test
+    void everySecondNameLiesInTheHalfThatASplitMoves() {
+        ShardMap map = FakeShards.mapOf(6, FeatureLevel.HIGHEST);
+
+        List<String> names = space.spread("r", 24, map, space::key);
+
+        assertThat(names).hasSize(24);
+        for (int i = 0; i < names.size(); i += 2) {
+            Token token = token(space.key(names.get(i)));
+            TokenRange range = Objects.requireNonNull(map.shardFor(token)).range();
+            assertThat(token.bits() - range.startExclusive().bits())
+                    .isBetween(1L, range.size().shiftRight(1).longValue());
+        }
+    }
+
+    private static Token token(Bytes key) {
         return KeyHash.token(key.toByteArray());
     }
 }
