@@ -129,8 +129,12 @@ public final class Backup {
                 : content.lastFences(file.name());
     }
 
-    /** A warning if the archive cannot tell what has become of the keyspaces of this state. */
+    /** A warning if the backup or archive cannot tell what has become of the keyspaces of this state. */
     public Optional<String> unknownEnd() {
+        if (manifest().lacksKeyspaceRecords() || content.latest().lacksKeyspaceRecords()) {
+            return Optional.of("Release 0.6 has written this backup or the archive's newest point, so it is unknown"
+                    + " whether a keyspace was fenced or was a mirror. Make sure that no successor takes writes.");
+        }
         return content.unreadableEnd()
                 .filter(file -> !manifest().keyspaces().isEmpty())
                 .map(file -> "The later point " + file + " cannot be read, so it is unknown whether a keyspace was"

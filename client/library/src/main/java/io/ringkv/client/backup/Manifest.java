@@ -204,6 +204,12 @@ public record Manifest(
         return files().stream().mapToLong(File::dataBytes).sum();
     }
 
+    /** Release 0.6 can back up a cluster of feature level 7, but leaves out the fences, alarms and mirrors. */
+    boolean lacksKeyspaceRecords() {
+        return Feature.LINEAGES.isActive(level)
+                && keyspaces.stream().anyMatch(keyspace -> !keyspace.saved.hasLineage());
+    }
+
     public List<File> files() {
         return Stream.<File>concat(shards.stream(), keyspaces.stream()).toList();
     }
