@@ -293,7 +293,7 @@ public final class Deletion {
             return;
         }
         KeyspaceUndeletion run = new KeyspaceUndeletion(calls, timeout, step, dryRun, outcomes);
-        if (!DeletionSteps.isKept(step) || !run.restore()) {
+        if (!DeletionSteps.isKept(step) || !run.restore(levelOf(calls, timeout))) {
             long missing = Math.max(0, step.getKeys() - run.seenKeys());
             RingKvException.Builder gone = RingKvException.builder(ErrorCode.HISTORY_GONE)
                     .sentence((missing > 0

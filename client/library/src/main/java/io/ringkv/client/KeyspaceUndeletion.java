@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.client.Deletion.Outcome;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.ChangeCursor;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.KeyHash;
@@ -76,14 +77,21 @@ final class KeyspaceUndeletion {
     }
 
     /** Returns false if the keyspace has lost that history meanwhile. */
-    boolean restore() {
+    boolean restore(int level) {
+        // A server of release 0.6 would refuse the length of a pin.
+        boolean holdsLong = !dryRun && Feature.BRIEF_HISTORY.isActive(level);
         try {
             Deletion.await(pin());
             renewLater();
             checkRoom();
-            pinFor(UNFINISHED_PIN_MILLIS);
+            if (holdsLong) {
+                Deletion.await(pinFor(UNFINISHED_PIN_MILLIS));
+            }
             restoreAll();
-            pinFor(0);
+            if (holdsLong) {
+                // All keys are back, so a failure to shorten the pin is none of the undo.
+                Deletion.await(pinFor(0).exceptionally(failure -> false));
+            }
             return true;
         } catch (RingKvException e) {
             if (!GONE.contains(e.code())) {
@@ -100,17 +108,13 @@ final class KeyspaceUndeletion {
                 step.getKeyspaceId(), KeyspaceAdminOp.newBuilder().setPin(step.getKeyspaceRevision() - 1));
     }
 
-    private void pinFor(int millis) {
-        if (!dryRun) {
-            CompletableFuture<Boolean> pinned = keyspace.administer(
-                            step.getKeyspaceId(),
-                            KeyspaceAdminOp.newBuilder()
-                                    .setPin(step.getKeyspaceRevision() - 1)
-                                    .setPinMillis(millis))
-                    .thenApply(reply -> true);
-            // All keys are back when the pin is shortened, so a failure of that is none of the undo.
-            Deletion.await(millis == 0 ? pinned.exceptionally(failure -> false) : pinned);
-        }
+    private CompletableFuture<Boolean> pinFor(int millis) {
+        return keyspace.administer(
+                        step.getKeyspaceId(),
+                        KeyspaceAdminOp.newBuilder()
+                                .setPin(step.getKeyspaceRevision() - 1)
+                                .setPinMillis(millis))
+                .thenApply(reply -> true);
     }
 
     private void renewLater() {

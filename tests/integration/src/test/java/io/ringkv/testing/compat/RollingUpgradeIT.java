@@ -6,7 +6,6 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.lab.run.LoadOptions;
 import io.ringkv.lab.run.RunResult;
 import io.ringkv.lab.workload.WorkloadKind;
-import io.ringkv.rpc.ServerStatus;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.io.IOException;
 import java.net.URI;
@@ -37,6 +36,14 @@ final class RollingUpgradeIT extends UpgradeSteps {
     private static final String NEW_FOLLOW = "new-follow";
     private static final Pattern POINT = Pattern.compile("Point \\d+ at (\\S+Z)");
 
+    /** The key {@code mixed}, and all keys that begin with it. */
+    private static final String MIXED_KEY = "{\"key\": \"bWl4ZWQ=\"}";
+
+    private static final String MIXED_PREFIX = "{\"key\": \"bWl4ZWQ=\", \"range_end\": \"bWl4ZWU=\"}";
+
+    private final HttpClient http =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void upgradesNodesWithAKeyspaceUnderLoad() throws Exception {
@@ -58,6 +65,7 @@ final class RollingUpgradeIT extends UpgradeSteps {
 
         follow(OLD_FOLLOW, old);
         awaitArchived(OLD_FOLLOW, "old");
+        undoInKeyspace();
 
         restart("n1", NEW);
         useEachEtcdPort();
@@ -104,24 +112,53 @@ final class RollingUpgradeIT extends UpgradeSteps {
      * a refusal from a restart.
      */
     private void useEachEtcdPort() throws Exception {
+        for (String port : etcdPorts()) {
+            post(port, "put", MIXED_KEY);
+            post(port, "range", MIXED_KEY);
+        }
+    }
+
+    /** This build's command must send nothing that a leader of the old release refuses. */
+    private void undoInKeyspace() throws Exception {
+        String port = etcdPorts().get(0);
+        post(port, "put", MIXED_KEY);
+        post(port, "deleterange", MIXED_PREFIX);
+        String id = Pattern.compile("rkv1_\\p{XDigit}+")
+                .matcher(ringkv("undelete")
+                        .output()
+                        .lines()
+                        .filter(line -> line.contains("mixed"))
+                        .findFirst()
+                        .orElseThrow())
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group();
+
+        succeed("undelete " + id);
+
+        assertThat(post(port, "range", MIXED_KEY)).contains("\"kvs\"");
+    }
+
+    private List<String> etcdPorts() {
         await(
                 "all etcd ports are open",
                 seen -> seen.servers().stream()
                         .allMatch(server -> server.getVitals().containsEtcdAddresses("etcd")));
-        HttpClient client =
-                HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-        for (ServerStatus server : view.servers()) {
-            for (String method : List.of("put", "range")) {
-                URI route =
-                        URI.create("http://" + server.getVitals().getEtcdAddressesOrThrow("etcd") + "/v3/kv/" + method);
-                HttpResponse<String> reply = client.send(
-                        HttpRequest.newBuilder(route)
-                                .POST(HttpRequest.BodyPublishers.ofString("{\"key\": \"bWl4ZWQ=\"}"))
-                                .build(),
-                        HttpResponse.BodyHandlers.ofString());
-                assertThat(reply.statusCode()).as("%s: %s", route, reply.body()).isEqualTo(200);
-            }
-        }
+        return view.servers().stream()
+                .map(server -> server.getVitals().getEtcdAddressesOrThrow("etcd"))
+                .toList();
+    }
+
+    private String post(String port, String method, String body) throws Exception {
+        URI route = URI.create("http://" + port + "/v3/kv/" + method);
+        HttpResponse<String> reply = http.send(
+                HttpRequest.newBuilder(route)
+                        .POST(HttpRequest.BodyPublishers.ofString(body))
+                        .build(),
+                HttpResponse.BodyHandlers.ofString());
+        assertThat(reply.statusCode()).as("%s: %s", route, reply.body()).isEqualTo(200);
+        return reply.body();
     }
 
     private void follow(String name, Path distribution) throws IOException {
