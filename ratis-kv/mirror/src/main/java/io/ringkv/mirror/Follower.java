@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps one mirror equal to its source, in steps that any thread may run, one at a time.
  *
- * <p>Invariant: after a start, a failure or any change of the source's identity, it applies nothing until
- * {@link MirrorStart} has found that the source continues the mirror.
+ * <p>Invariant: after a start, a failure, or any change of the source's identity or of the target's feature level, it
+ * applies nothing until {@link MirrorStart} has found that the source continues the mirror.
  */
 final class Follower {
     private static final long RETRY_MILLIS = 500;
@@ -45,8 +45,12 @@ final class Follower {
     /** @param failure null while it starts or follows */
     record Status(State state, @Nullable RingKvException failure) {}
 
-    /** What has been verified, and is applied. */
-    private record Session(KeyspaceRecord keyspace, Head source, Replay replay, Upkeep upkeep) {}
+    /**
+     * What has been verified, and is applied.
+     *
+     * @param level of the target before the verification, which records only what that level allows
+     */
+    private record Session(int level, KeyspaceRecord keyspace, Head source, Replay replay, Upkeep upkeep) {}
 
     private final MirrorSource source;
     private final MirrorTarget target;
@@ -150,10 +154,13 @@ final class Follower {
         long began = options.clock().nanos();
         try {
             Session current = session;
-            if (current != null) {
+            if (current == null) {
+                resume(began);
+            } else if (current.level() == target.level()) {
                 advance(current, offered, offeredNanos);
             } else {
-                resume(began);
+                // The next step compares all keys, which is work for a slow thread.
+                session = null;
             }
         } catch (RingKvException e) {
             fail(e);
@@ -168,6 +175,7 @@ final class Follower {
     private void resume(long began) {
         beats.forget();
         users.forget();
+        int level = target.level();
         MirrorStart.Result result = start.run(replayFailure);
         replayFailure = "";
         if (result.refusal() != null) {
@@ -178,6 +186,7 @@ final class Follower {
         }
         KeyspaceRecord keyspace = result.sides().target();
         Session verified = new Session(
+                level,
                 keyspace,
                 result.sides().source(),
                 new Replay(source, target, keyspace, options.owner()),

@@ -21,7 +21,7 @@ public record FollowPlan(long owner, boolean acceptsSource, boolean recordsLinea
     public enum Step {
         /** Read the keys of both sides for the {@link Evidence}. */
         EXAMINE,
-        /** Take the mirror over from a process that has ended. */
+        /** Take the mirror over from a process that has ended, or complete a claim from below feature level 7. */
         CLAIM,
         /** Turn the fenced keyspace into a mirror of its successor. */
         TURN,
@@ -59,7 +59,8 @@ public record FollowPlan(long owner, boolean acceptsSource, boolean recordsLinea
             step = Step.SETTLE_COPY;
         }
         boolean changes = step != Step.STOP && step != Step.EXAMINE;
-        return changes && sides.target().hasMirror() && mirror.getOwner() != owner ? Step.CLAIM : step;
+        boolean isClaimed = mirror.getOwner() == owner && (mirror.hasOwnLimits() || !recordsLineages);
+        return changes && sides.target().hasMirror() && !isClaimed ? Step.CLAIM : step;
     }
 
     private Step following(Sides sides, Evidence evidence, boolean replayFails) {

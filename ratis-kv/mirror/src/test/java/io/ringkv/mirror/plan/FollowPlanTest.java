@@ -20,8 +20,8 @@ final class FollowPlanTest {
 
     private static Sides sides(String recorded, String source) throws Exception {
         KeyspaceRecord mirror = TextFormat.parse(
-                "id: 1 state: OPEN revision: 10 keys: 1 mirror { owner: 7 beat { timeline: 8 } source { " + recorded
-                        + " } }",
+                "id: 1 state: OPEN revision: 10 keys: 1 mirror { owner: 7 own_limits {} beat { timeline: 8 } source { "
+                        + recorded + " } }",
                 KeyspaceRecord.class);
         KeyspaceRecord keyspace = TextFormat.parse("state: OPEN " + source, KeyspaceRecord.class);
         KeyspaceMirror.Source identity = KeyspaceMirror.Source.newBuilder()

@@ -184,8 +184,8 @@ final class MirrorRole {
                     .getSourceBuilder()
                     .setAddress(wanted.getSource().getAddress())
                     .setName(wanted.getSource().getName());
-            recordLimits(wanted);
         }
+        recordLimits(wanted);
     }
 
     private void beat(KeyspaceMirror.Beat beat) {
