@@ -85,7 +85,7 @@ final class ForcedPromotion {
             }
             claim(now, owner);
         }
-        return new Replacement(target, owner).settle(target.installed(), false);
+        return new Replacement(target, owner).settle(target.installed());
     }
 
     private void claim(KeyspaceRecord keyspace, long owner) {

@@ -83,7 +83,7 @@ final class MirrorStart {
                 case TURN -> turn(sides);
                 case SETTLE_COPY -> {
                     owned.accept(keyspace.getId());
-                    replacement.settle(keyspace, true);
+                    replacement.settle(keyspace);
                 }
                 case ADOPT ->
                     target.send(keyspace.getId(), step().setAdopt(sides.source().source()));

@@ -1,8 +1,10 @@
 package io.ringkv.mirror;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.client.backup.Waits;
 import io.ringkv.common.Feature;
 import io.ringkv.mirror.plan.Head;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -61,23 +63,17 @@ final class Replacement {
                             .setId(part.getCopy())
                             .setFormerUsers(UserSync.digestOf(UserSync.presentIn(target)))));
             installUsers.get().run();
-            target.users.awaitServers(target.name());
+            shutOutFormerUsers(id);
         }
         target.send(id, step().setPart(part));
         return target.installed();
     }
 
-    /**
-     * Ends the copy that a process has left, if there is one, and returns the keyspace after that.
-     *
-     * @param waitsForServers whether new keys must wait until all servers enforce their users
-     */
-    KeyspaceRecord settle(KeyspaceRecord keyspace, boolean waitsForServers) {
+    /** Ends the copy that a process has left, if there is one, and returns the keyspace after that. */
+    KeyspaceRecord settle(KeyspaceRecord keyspace) {
         KeyspaceMirror.Copy copy = keyspace.getMirror().getCopy();
         if (copy.getFormerUsers() != 0 && copy.getFormerUsers() != UserSync.digestOf(UserSync.presentIn(target))) {
-            if (waitsForServers) {
-                target.users.awaitServers(target.name());
-            }
+            shutOutFormerUsers(keyspace.getId());
             target.send(
                     keyspace.getId(),
                     step().setPart(MirrorStep.Part.newBuilder()
@@ -91,6 +87,12 @@ final class Replacement {
             now = target.installed();
         }
         return now;
+    }
+
+    /** A server that is down or cut off from the managers still has the former users, so the shard must refuse it. */
+    private void shutOutFormerUsers(long id) {
+        long version = Waits.result(target.users.read(target.name())).getVersion();
+        Waits.result(target.calls.administer(id, KeyspaceAdminOp.newBuilder().setAccessVersion(version)));
     }
 
     private MirrorStep.Builder step() {

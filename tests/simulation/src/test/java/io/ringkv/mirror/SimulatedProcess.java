@@ -228,11 +228,6 @@ final class SimulatedProcess implements Workers {
         }
 
         @Override
-        public void awaitServers(String keyspace) {
-            Waits.result(send(() -> true));
-        }
-
-        @Override
         public AccessRules users(Duration timeout) {
             throw new UnsupportedOperationException("Only backups and restores call this");
         }

@@ -147,11 +147,6 @@ public final class UserCopy {
         return AccessChange.newBuilder().setName(keyspace).setTicket(ticket);
     }
 
-    /** Returns once all servers enforce the present users. */
-    public void awaitServers() {
-        cluster.awaitServers();
-    }
-
     private RingKvException lacksRoot(String advice) {
         return RingKvException.builder(ErrorCode.SAFETY_REFUSED)
                 .sentence("The keyspace " + keyspace

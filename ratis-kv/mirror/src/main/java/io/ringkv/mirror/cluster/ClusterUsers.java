@@ -37,9 +37,6 @@ public interface ClusterUsers {
     /** Makes a keyspace accept the certificates that its source accepts; see {@link UserCopy#resume}. Blocks. */
     void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier, long ticket);
 
-    /** Returns once all servers enforce the keyspace's present users. */
-    void awaitServers(String keyspace);
-
     static ClusterUsers of(RingKvClient client, Duration timeout, Consumer<String> warnings) {
         return new ClusterUsers() {
             @Override
@@ -62,11 +59,6 @@ public interface ClusterUsers {
             public Runnable prepare(String keyspace, AccessRules users, boolean endsFormer, long ticket) {
                 UserCopy copy = copyOf(keyspace, ticket);
                 return endsFormer ? copy.prepareReplacement(users) : copy.prepareEvenIfEmpty(users);
-            }
-
-            @Override
-            public void awaitServers(String keyspace) {
-                copyOf(keyspace, 0).awaitServers();
             }
 
             @Override

@@ -18,10 +18,7 @@ final class CutOffPortIT {
 
     @Test
     void aFormerCustomerDoesNotReachTheNextKeyspaceOfItsNameThroughIt() throws Exception {
-        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(3)
-                .withManagers(1)
-                .withShards(1)
-                .withServerSetting("etcd.port", "0"))) {
+        try (EmbeddedCluster cluster = start()) {
             Keyspaces keyspaces = Keyspaces.of(cluster.client());
             KeyspaceSettings settings = KeyspaceSettings.defaults().withRootPassword(BadNeighbour.PASSWORD);
             keyspaces.create("shop", settings).join();
@@ -60,11 +57,57 @@ final class CutOffPortIT {
         }
     }
 
+    @Test
+    void aMirrorTakesANewCopyWithoutItAndKeepsItsFormerUsersOut() {
+        try (EmbeddedCluster cluster = start()) {
+            String mirror = "keyspace mirror standby --once --source shop --from-cluster " + cluster.endpoints();
+            Keyspaces keyspaces = Keyspaces.of(cluster.client());
+            KeyspaceSettings settings = KeyspaceSettings.defaults().withRootPassword(BadNeighbour.PASSWORD);
+            keyspaces.create("shop", settings).join();
+            PortClient.command(cluster, 0, mirror);
+            try (PortClient former = signIn(cluster, "s3", "standby")) {
+                former.ask(KVGrpc.getRangeMethod(), "key: 'k' serializable: true");
+                cluster.cutLink("s3", "m1");
+                keyspaces.delete("shop").join();
+                keyspaces.create("shop", settings).join();
+                awaitRules(cluster, "s1");
+                try (PortClient next = signIn(cluster, "s1")) {
+                    next.put("k", "secret");
+                }
+
+                PortClient.command(cluster, 0, mirror + " --accept-source");
+
+                PortClient.command(cluster, 0, "keyspace promote standby --force");
+                awaitRules(cluster, "s1");
+                try (PortClient next = signIn(cluster, "s1", "standby")) {
+                    assertThat(next.all().getKvs(0).getValue().toStringUtf8()).isEqualTo("secret");
+                }
+                assertThatThrownBy(former::all).hasMessageContaining(GONE);
+                assertThatThrownBy(() -> former.put("k", "stolen")).hasMessageContaining(GONE);
+
+                cluster.heal();
+                awaitRules(cluster, "s3");
+                assertThatThrownBy(former::all).hasMessageContaining("invalid auth token");
+            }
+        }
+    }
+
+    private static EmbeddedCluster start() {
+        return EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(3)
+                .withManagers(1)
+                .withShards(1)
+                .withServerSetting("etcd.port", "0"));
+    }
+
     private static PortClient signIn(EmbeddedCluster cluster, String server) {
+        return signIn(cluster, server, "shop");
+    }
+
+    private static PortClient signIn(EmbeddedCluster cluster, String server, String keyspace) {
         return Neighbour.signIn(
                 Objects.requireNonNull(
                         cluster.server(server).gateway().addresses().get("etcd")),
-                "shop/root");
+                keyspace + "/root");
     }
 
     private static void awaitRules(EmbeddedCluster cluster, String server) {
