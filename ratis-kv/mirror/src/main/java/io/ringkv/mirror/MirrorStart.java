@@ -12,6 +12,8 @@ import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceMirrors;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -232,15 +234,30 @@ final class MirrorStart {
         }
         // Below feature level 7, the users of the same history follow after the keys.
         Optional<Runnable> install = target.recordsLineages() ? prepareUsers(sides, isForeign) : Optional.empty();
+        List<String> granted = isForeign ? users.clusterGrants() : List.of();
         problems.accept("Copying again. " + cause);
         options.note(target.name(), "is copied again, and keeps its state until then. " + cause);
         KeyspaceRecord copied =
                 replacement.copy(sides.target(), source, sides.source(), options.limitsOf(sides.source()), install);
         owned.accept(copied.getId());
+        noteRevoked(granted);
         if (isForeign && copied.getMirror().getCheckedUsers() != 0) {
             users.recordChecked(copied, 0);
         }
         new Replay(source, target, copied, options.owner()).compareCounts();
         return copied;
+    }
+
+    private void noteRevoked(List<String> granted) {
+        List<String> revoked = new ArrayList<>(granted);
+        if (!revoked.isEmpty()) {
+            revoked.removeAll(users.clusterGrants());
+        }
+        if (!revoked.isEmpty()) {
+            options.note(
+                    target.name(),
+                    "may belong to another tenant now, so these grants were revoked: " + String.join("; ", revoked)
+                            + ". Give those that are needed again with ringkv role grant");
+        }
     }
 }

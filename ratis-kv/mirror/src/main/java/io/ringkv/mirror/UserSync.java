@@ -1,6 +1,7 @@
 package io.ringkv.mirror;
 
 import com.google.common.hash.Hashing;
+import io.ringkv.auth.rules.AccessText;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.common.error.ErrorCode;
@@ -70,6 +71,14 @@ final class UserSync {
         isProtected = KeyspaceRules.isProtected(cluster, target.name());
         hasEarlierLives = !KeyspaceRules.deleted(cluster, target.name()).isEmpty();
         return KeyspaceRules.of(cluster, target.name());
+    }
+
+    /** Describes each grant that a role of the cluster has in the mirror. */
+    List<String> clusterGrants() {
+        return KeyspaceRules.rolesInto(Waits.result(target.users.read(target.name())), target.name()).stream()
+                .flatMap(role -> role.getGrantsList().stream()
+                        .map(grant -> "role " + role.getName() + ", " + AccessText.of(grant)))
+                .toList();
     }
 
     /** Whether the source was last seen to check rights, while the mirror is open to everybody. */
@@ -150,7 +159,8 @@ final class UserSync {
     private void tellLives(Head head, Runnable check) {
         List<DeletedKeyspace> lives = source.earlierLives();
         if (target.recordsLineages()) {
-            prepareLives(KeyspaceLives.idsOf(head.keyspace()), lives, check).run();
+            prepareLives(KeyspaceLives.idsWithKept(head.keyspace(), lives), lives, check)
+                    .run();
         }
         toldLives = lives;
     }

@@ -51,6 +51,20 @@ public final class KeyspaceLives {
                         .toList();
     }
 
+    /**
+     * The {@linkplain #idsOf ids} of a keyspace, and then those of the deleted ones that have left it their users and
+     * grants.
+     *
+     * @param earlier the deleted keyspaces of its name, the latest last
+     */
+    public static List<Long> idsWithKept(KeyspaceRecord life, List<DeletedKeyspace> earlier) {
+        Stream<Long> kept = IntStream.rangeClosed(1, earlier.size())
+                .mapToObj(back -> earlier.get(earlier.size() - back))
+                .takeWhile(each -> each.getUsersKept() && each.getAccepted())
+                .flatMap(each -> each.getIdsList().stream().limit(1));
+        return Stream.concat(idsOf(life).stream(), kept).distinct().toList();
+    }
+
     /** The ids of the keyspaces in a lineage. It leaves out that of an etcd, which unrelated ones may share. */
     public static List<Long> idsOf(KeyspaceLineage lineage) {
         return Stream.concat(

@@ -78,7 +78,7 @@ public final class AccessText {
         };
     }
 
-    private static String of(PrefixGrant grant) {
+    public static String of(PrefixGrant grant) {
         return (grant.getRead() ? "read " : "") + (grant.getRead() && grant.getWrite() ? "and " : "")
                 + (grant.getWrite() ? "write " : "") + (grant.getRead() || grant.getWrite() ? "" : "no right ")
                 + (grant.hasRangeEnd() ? "on key \"" : "on prefix \"") + TextFormat.escapeBytes(grant.getPrefix())

@@ -201,6 +201,26 @@ final class StandbyIT {
     }
 
     @Test
+    void theGrantsOfTheClustersRolesOutliveADeletionOnlyIfTheyDoInTheSource() {
+        String accept = "keyspace mirror shop --accept-source" + fromPrimary;
+        command(standby, 0, "keyspace mirror shop --once" + fromPrimary);
+        command(standby, 0, "role add k8s");
+        command(standby, 0, "role grant k8s readwrite --all-keys --keyspace shop");
+        command(primary, 0, "keyspace delete shop --yes --keep-users");
+        command(primary, 0, "keyspace create shop");
+
+        assertThat(command(standby, 0, accept)).doesNotContain("k8s");
+        assertThat(command(standby, 0, "role list")).containsPattern("k8s .* in keyspace shop");
+
+        command(primary, 0, "keyspace delete shop --yes");
+        command(primary, 0, "keyspace create shop");
+        command(primary, 0, "keyspace accept-certificates shop");
+
+        assertThat(command(standby, 0, accept)).contains("role k8s, read and write", "ringkv role grant");
+        assertThat(command(standby, 0, "role list")).doesNotContain("in keyspace shop");
+    }
+
+    @Test
     void followsARestoreOnlyIfThatHasAllItsWrites(@TempDir Path directory) {
         String restore = "keyspace restore shop --from " + directory.resolve("backup");
         String once = "keyspace mirror shop --once" + fromPrimary;
