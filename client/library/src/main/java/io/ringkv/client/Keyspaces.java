@@ -19,6 +19,7 @@ import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Passwords;
 import io.ringkv.rpc.support.Secrets;
@@ -185,6 +186,7 @@ public final class Keyspaces {
     /** A hash that matches the password stays, because a new one would end root's tokens. */
     private CompletableFuture<?> setRoot(
             KeyspaceCalls calls, KeyspaceRecord found, AccessRules rules, KeyspaceSettings.Root root) {
+        KeyspaceMirrors.requireOwnUsers(found);
         AccessRules own = KeyspaceRules.of(rules, calls.name());
         PasswordHash stored = own.getUsersList().stream()
                 .filter(user -> user.getName().equals(KeyspaceRules.ROOT))
@@ -213,7 +215,10 @@ public final class Keyspaces {
                         ? lives(calls).end(found, Users.DELETE_AGAIN).thenRun(() -> {})
                         : CompletableFuture.allOf())
                 .thenCompose(done -> changeUsers(
-                        AccessChange.newBuilder().setName(calls.name()).setSetRoot(hash))));
+                        AccessChange.newBuilder().setName(calls.name()).setSetRoot(hash)))
+                .thenCompose(done -> found.getState() == State.OPEN
+                        ? KeyspaceMirrors.confirmUsers(calls.describe())
+                        : CompletableFuture.allOf()));
     }
 
     private CompletableFuture<AccessRules> usersOf(String name) {

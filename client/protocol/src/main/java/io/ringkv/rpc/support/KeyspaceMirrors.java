@@ -1,5 +1,7 @@
 package io.ringkv.rpc.support;
 
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceAlarm;
@@ -7,6 +9,7 @@ import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecordOrBuilder;
 import io.ringkv.rpc.MirrorStep;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * What the record of a keyspace says about mirrors and fences. For RingKV's own servers and tools; not API. Pure.
@@ -61,6 +64,32 @@ public final class KeyspaceMirrors {
         return keyspace.getAlarmsList().stream()
                 .anyMatch(alarm ->
                         tagOf(alarm) != 0 && !keyspace.getUnsealedFencesList().contains(alarm.getMember()));
+    }
+
+    /** Fails if the users of a keyspace are another side's to change. A deleted one still lists its alarms. */
+    public static void requireOwnUsers(KeyspaceRecord keyspace) {
+        if (keyspace.getState() == KeyspaceRecord.State.OPEN && isFenced(keyspace)) {
+            throw RingKvException.builder(ErrorCode.KEYSPACE_CORRUPT)
+                    .sentence("A promotion has fenced the keyspace " + keyspace.getName())
+                    .advice("Change the users in the keyspace that takes its writes")
+                    .build();
+        }
+    }
+
+    /**
+     * Completes if a change of users may be confirmed. The managers log it without seeing the keyspace's record, but a
+     * promotion reads the users after it has raised its fence. So no successor lacks a change that no fence precedes.
+     *
+     * @param after a linearizable read of the record that began after the managers had made the change
+     */
+    public static CompletableFuture<Void> confirmUsers(CompletableFuture<KeyspaceRecord> after) {
+        return after.thenAccept(KeyspaceMirrors::requireOwnUsers).exceptionally(failure -> {
+            throw RingKvException.builder(ErrorCode.OUTCOME_UNKNOWN)
+                    .sentence("The users were changed here, but a promotion may have taken over the earlier ones")
+                    .advice("Repeat the change in the keyspace that takes the writes")
+                    .cause(failure)
+                    .build();
+        });
     }
 
     public static KeyspaceAlarm alarmOf(long fence) {

@@ -31,6 +31,7 @@ import io.ringkv.client.ClusterAdmin;
 import io.ringkv.client.Credentials;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessQuestion;
@@ -42,6 +43,7 @@ import io.ringkv.rpc.Question;
 import io.ringkv.rpc.etcd.AddedUser;
 import io.ringkv.rpc.etcd.AuthStatusReply;
 import io.ringkv.rpc.etcd.NewPassword;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.Passwords;
 import io.ringkv.rpc.support.Secrets;
 import java.time.Duration;
@@ -295,7 +297,10 @@ final class AuthMethods {
                         (users, header) -> Map.entry(decision.apply(users).build(), header))
                 .thenCompose(decided -> call.reads()
                         .read(KeyspaceReadOp.newBuilder().setDescribe(true))
-                        .thenAccept(page -> ClusterMethods.requireSource(page.getKeyspaces(0)))
+                        .thenAccept(page -> {
+                            ClusterMethods.requireSource(page.getKeyspaces(0));
+                            KeyspaceMirrors.requireOwnUsers(page.getKeyspaces(0));
+                        })
                         .thenCompose(isSource -> propose(call, decided.getKey()))
                         .thenApply(enforced -> AuthEnableResponse.newBuilder()
                                 .setHeader(decided.getValue())
@@ -322,8 +327,11 @@ final class AuthMethods {
                                                                 .code()
                                                                 .name()),
                                 loop(call)))
-                // The change is made, so from here on nothing waits for admission, and no failure may be reported.
-                .thenCompose(reply -> rules(call)
+                // The change is made, so from here on nothing waits for admission, and no refusal may be reported.
+                .thenCompose(reply -> KeyspaceMirrors.confirmUsers(call.keyspace()
+                        .read(KeyspaceReadOp.newBuilder().setDescribe(true), RemoteKeyspace.TIMEOUT)
+                        .thenApply(page -> page.getKeyspaces(0))))
+                .thenCompose(confirmed -> rules(call)
                         .thenCompose(rules -> enforced(call, rules))
                         .exceptionally(failure -> AccessRules.getDefaultInstance()));
     }

@@ -1,0 +1,184 @@
+package io.ringkv.testing.etcd;
+
+import static io.ringkv.testing.etcd.PortClient.command;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.ibm.etcd.api.AuthGrpc;
+import io.ringkv.client.KeyspaceSettings;
+import io.ringkv.client.Keyspaces;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.mirror.PromotionOptions;
+import io.ringkv.mirror.PromotionOptions.Stage;
+import io.ringkv.mirror.Switchover;
+import io.ringkv.mirror.cluster.ShardWorkers;
+import io.ringkv.mirror.cluster.Workers;
+import io.ringkv.mirror.plan.Outcome;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+
+/** What a tenant and its platform can still change on the side that takes no writes. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class FencesIT {
+    private final EmbeddedCluster primary = EmbeddedCluster.start(node());
+    private final EmbeddedCluster standby = EmbeddedCluster.start(node());
+    private final String fromPrimary = " --from-cluster " + primary.endpoints();
+
+    private static EmbeddedClusterOptions node() {
+        return EmbeddedClusterOptions.ofNodes(1)
+                .withShards(2)
+                .withServerSetting("etcd.port", "0")
+                .withServerSetting("etcd.keyspace", "shop");
+    }
+
+    @BeforeEach
+    void createTheTenant() {
+        command(primary, 0, "keyspace create shop");
+        put(primary, "early");
+    }
+
+    @AfterEach
+    void deleteAllKeyspaces() {
+        for (EmbeddedCluster cluster : List.of(primary, standby)) {
+            KeyspaceCopy.list(Shards.of(cluster.client()), PortClient.WAIT)
+                    .forEach(each -> command(cluster, 0, "keyspace delete --yes " + each.getName()));
+        }
+    }
+
+    @AfterAll
+    void stop() {
+        primary.close();
+        standby.close();
+    }
+
+    private static PortClient portOf(EmbeddedCluster cluster) {
+        return new PortClient(cluster, cluster.runningServers().get(0), "etcd");
+    }
+
+    private static long put(EmbeddedCluster cluster, String key) {
+        try (PortClient port = portOf(cluster)) {
+            return port.put(key, "1");
+        }
+    }
+
+    private static void move(EmbeddedCluster from, EmbeddedCluster to) {
+        command(to, 0, "keyspace mirror --all --once --from-cluster " + from.endpoints());
+        command(to, 0, "keyspace promote --all");
+    }
+
+    private static Workers workersOf(EmbeddedCluster cluster) {
+        return new ShardWorkers(List.of(Shards.of(cluster.client())), PortClient.WAIT);
+    }
+
+    private Switchover switchover(Consumer<Stage> stages) {
+        return new Switchover(
+                RunningMirror.targetsIn(standby),
+                new PromotionOptions(false, false, stages, warning -> {}),
+                workersOf(standby));
+    }
+
+    private List<Outcome> promoteAll(Consumer<Stage> stages) {
+        return switchover(stages).all(RunningMirror.sourceOf(primary)).outcomes();
+    }
+
+    private static PortClient signIn(EmbeddedCluster cluster, String user, String password) {
+        PortClient port = portOf(cluster);
+        String request = "name: '%s' password: '%s'".formatted(user, password);
+        port.setHeader(
+                "token", port.ask(AuthGrpc.getAuthenticateMethod(), request).getToken());
+        return port;
+    }
+
+    private static void setRoot(Keyspaces keyspaces, String password) {
+        keyspaces
+                .update("shop", KeyspaceSettings.defaults().withRootPassword(password))
+                .join();
+    }
+
+    @Test
+    void aFencedKeyspaceKeepsItsUsersUntilItFollowsItsSuccessor() {
+        Keyspaces keyspaces = Keyspaces.of(primary.client());
+        setRoot(keyspaces, "secret");
+        move(primary, standby);
+
+        assertThatThrownBy(() -> setRoot(keyspaces, "other")).hasMessageContaining("KEYSPACE_CORRUPT");
+        keyspaces.update("shop", KeyspaceSettings.defaults().withMaxRate(500)).join();
+        try (PortClient fenced = signIn(primary, "root", "secret");
+                PortClient successor = signIn(standby, "root", "secret")) {
+            assertThatThrownBy(() -> fenced.ask(AuthGrpc.getRoleAddMethod(), "name: 'lost'"))
+                    .hasMessageContaining("corrupt cluster");
+            assertThatThrownBy(() -> fenced.ask(AuthGrpc.getAuthDisableMethod(), ""))
+                    .hasMessageContaining("corrupt cluster");
+            assertThat(fenced.ask(AuthGrpc.getRoleListMethod(), "").getRolesList())
+                    .containsExactly("root");
+            successor.ask(AuthGrpc.getRoleAddMethod(), "name: 'later'");
+        }
+
+        move(standby, primary);
+
+        assertThat(command(primary, 0, "role list")).contains("shop/later");
+        Keyspaces former = Keyspaces.of(standby.client());
+        former.delete("shop").join();
+        assertThat(former.create("shop", KeyspaceSettings.defaults().withRootPassword("next"))
+                        .join()
+                        .isNew())
+                .isTrue();
+    }
+
+    @Test
+    void aPasswordThatAFenceHasOvertakenIsNotConfirmed() {
+        command(standby, 0, "keyspace mirror shop --once" + fromPrimary);
+        Keyspaces overtaken = Keyspaces.of(
+                primary.client(),
+                hashing -> new Thread(() -> {
+                            try {
+                                command(standby, 0, "keyspace promote shop");
+                            } finally {
+                                hashing.run();
+                            }
+                        })
+                        .start());
+
+        assertThatThrownBy(() -> setRoot(overtaken, "late")).hasMessageContaining("OUTCOME_UNKNOWN");
+    }
+
+    @Test
+    void theSuccessorHasEveryRoleThatWasConfirmedDuringTheSwitch() {
+        command(standby, 0, "keyspace mirror --all --once" + fromPrimary);
+        List<String> confirmed = new ArrayList<>();
+        CompletableFuture<Boolean> fencing = new CompletableFuture<>();
+        try (PortClient source = portOf(primary);
+                PortClient successor = portOf(standby)) {
+            Consumer<String> add = role -> {
+                source.ask(AuthGrpc.getRoleAddMethod(), "name: '" + role + "'");
+                confirmed.add(role);
+            };
+            add.accept("first");
+            CompletableFuture<Void> changes = fencing.thenRunAsync(
+                    () -> IntStream.range(0, 10).forEach(number -> add.accept("r" + number)),
+                    task -> new Thread(task).start());
+
+            promoteAll(stage -> {
+                if (stage == Stage.FENCE) {
+                    fencing.complete(true);
+                }
+            });
+
+            assertThat(fencing).isDone();
+            changes.exceptionally(refused -> null).join();
+            assertThat(successor.ask(AuthGrpc.getRoleListMethod(), "").getRolesList())
+                    .containsAll(confirmed);
+        }
+    }
+}
