@@ -66,8 +66,16 @@ public final class KeyspaceMirrors {
                         tagOf(alarm) != 0 && !keyspace.getUnsealedFencesList().contains(alarm.getMember()));
     }
 
+    /** Fails for a mirror. */
+    public static void requireSource(KeyspaceRecord keyspace) {
+        if (keyspace.hasMirror()) {
+            throw new RingKvException(ErrorCode.KEYSPACE_MIRRORED, ErrorCode.KEYSPACE_MIRRORED.meaning());
+        }
+    }
+
     /** Fails if the users of a keyspace are another side's to change. A deleted one still lists its alarms. */
     public static void requireOwnUsers(KeyspaceRecord keyspace) {
+        requireSource(keyspace);
         if (keyspace.getState() == KeyspaceRecord.State.OPEN && isFenced(keyspace)) {
             throw RingKvException.builder(ErrorCode.KEYSPACE_CORRUPT)
                     .sentence("A promotion has fenced the keyspace " + keyspace.getName())

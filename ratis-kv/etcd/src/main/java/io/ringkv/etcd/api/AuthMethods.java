@@ -297,10 +297,7 @@ final class AuthMethods {
                         (users, header) -> Map.entry(decision.apply(users).build(), header))
                 .thenCompose(decided -> call.reads()
                         .read(KeyspaceReadOp.newBuilder().setDescribe(true))
-                        .thenAccept(page -> {
-                            ClusterMethods.requireSource(page.getKeyspaces(0));
-                            KeyspaceMirrors.requireOwnUsers(page.getKeyspaces(0));
-                        })
+                        .thenAccept(page -> KeyspaceMirrors.requireOwnUsers(page.getKeyspaces(0)))
                         .thenCompose(isSource -> propose(call, decided.getKey()))
                         .thenApply(enforced -> AuthEnableResponse.newBuilder()
                                 .setHeader(decided.getValue())

@@ -15,7 +15,6 @@ import io.grpc.Status;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
@@ -29,6 +28,7 @@ import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.etcd.MemberQuery;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -181,7 +181,7 @@ public final class ClusterMethods {
     public CompletableFuture<List<AlarmType>> alarms(EtcdConnection.Port port, RemoteKeyspace keyspace) {
         var unused = refreshed();
         return orAbsent(port, describe(keyspace::read)).thenApply(found -> {
-            requireSource(found);
+            KeyspaceMirrors.requireSource(found);
             return alarms(found).all().stream().map(AlarmMember::getAlarm).toList();
         });
     }
@@ -193,13 +193,6 @@ public final class ClusterMethods {
                 failure -> port.isShared() && Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
                         ? CompletableFuture.completedFuture(KeyspaceRecord.getDefaultInstance())
                         : CompletableFuture.failedFuture(failure));
-    }
-
-    /** Fails for a mirror. */
-    static void requireSource(KeyspaceRecord keyspace) {
-        if (keyspace.hasMirror()) {
-            throw new RingKvException(ErrorCode.KEYSPACE_MIRRORED, ErrorCode.KEYSPACE_MIRRORED.meaning());
-        }
     }
 
     CompletableFuture<AlarmResponse> alarm(EtcdCall call, AlarmRequest request) {

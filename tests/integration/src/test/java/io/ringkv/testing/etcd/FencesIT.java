@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.ibm.etcd.api.AuthGrpc;
+import com.ibm.etcd.api.KVGrpc;
 import io.ringkv.client.KeyspaceSettings;
 import io.ringkv.client.Keyspaces;
 import io.ringkv.client.backup.KeyspaceCopy;
@@ -70,6 +71,12 @@ final class FencesIT {
         try (PortClient port = portOf(cluster)) {
             return port.put(key, "1");
         }
+    }
+
+    private static List<String> keysOf(PortClient port) {
+        return port.ask(KVGrpc.getRangeMethod(), "key: '\\0' range_end: '\\0' serializable: true").getKvsList().stream()
+                .map(key -> key.getKey().toStringUtf8())
+                .toList();
     }
 
     private static void move(EmbeddedCluster from, EmbeddedCluster to) {
@@ -179,6 +186,23 @@ final class FencesIT {
             changes.exceptionally(refused -> null).join();
             assertThat(successor.ask(AuthGrpc.getRoleListMethod(), "").getRolesList())
                     .containsAll(confirmed);
+        }
+    }
+
+    @Test
+    void aMirrorTakesNoRootPasswordOfItsOwn() {
+        setRoot(Keyspaces.of(primary.client()), "secret");
+        command(standby, 0, "keyspace mirror shop --once" + fromPrimary);
+        Keyspaces keyspaces = Keyspaces.of(standby.client());
+
+        assertThatThrownBy(() -> setRoot(keyspaces, "other")).hasMessageContaining("KEYSPACE_MIRRORED");
+        assertThatThrownBy(() -> keyspaces
+                        .create("shop", KeyspaceSettings.defaults().withRootPassword("other"))
+                        .join())
+                .hasMessageContaining("KEYSPACE_MIRRORED");
+
+        try (PortClient root = signIn(standby, "root", "secret")) {
+            assertThat(keysOf(root)).containsExactly("early");
         }
     }
 }
