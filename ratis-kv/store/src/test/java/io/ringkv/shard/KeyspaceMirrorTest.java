@@ -153,6 +153,24 @@ final class KeyspaceMirrorTest {
     }
 
     @Test
+    void aTenantLiftsAFenceOnlyUntilItIsSealed() {
+        shard.shard.send(Opcode.SET_LEVEL, ShardFixture.level(7));
+        String alarm = " { corrupt: true by_tenant: true member: "
+                + KeyspaceMirrors.fenceOf(shard.record("m").getMirror()) + " }";
+        fence("");
+        assertThat(shard.admin("name: 'a' id: 1 disarm" + alarm)).isEqualTo(ErrorCode.OK);
+        assertThat(fence("seal: true")).isEqualTo(ErrorCode.CONDITION_FAILED);
+
+        fence("");
+        fence("seal: true");
+        assertThat(shard.admin("name: 'a' id: 1 disarm" + alarm)).isEqualTo(ErrorCode.SAFETY_REFUSED);
+
+        shard.admin("name: 'a' id: 1 raise" + alarm);
+        assertThat(shard.admin("name: 'a' id: 1 disarm" + alarm)).isEqualTo(ErrorCode.OK);
+        assertThat(KeyspaceMirrors.isSealed(shard.record("a"))).isTrue();
+    }
+
+    @Test
     void aFenceOfRelease06RefusesRenewalsFromLevel7() {
         shard.write("a", "grant { lease: 3 ttl_seconds: 5 }");
         shard.admin("name: 'a' id: 1 raise { corrupt: true member: "

@@ -20,9 +20,12 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.ListText;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.SavedKeyspaces;
 import io.ringkv.support.restore.UserCopy;
@@ -118,7 +121,7 @@ public final class KeyspaceCommands {
 
     @Command(
             name = "set",
-            description = {"Change the limits of a keyspace."},
+            description = {"Change the limits of a keyspace, or lift its fence."},
             footer = {"", "Example:", "  ringkv keyspace set default --quota 4GiB"})
     static final class SetLimits extends KeyspaceCommand {
         @Parameters(index = "0", paramLabel = "NAME", description = "The name of the keyspace.")
@@ -126,6 +129,11 @@ public final class KeyspaceCommands {
 
         @Mixin
         private final LimitOptions limits = new LimitOptions();
+
+        @Option(
+                names = "--lift-fence",
+                description = "Take writes again after a promotion. Only if the successor will never serve.")
+        private boolean liftsFence;
 
         @Override
         protected String name() {
@@ -139,12 +147,20 @@ public final class KeyspaceCommands {
 
         @Override
         protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
-            refuseIf(
-                    limits.limits().equals(KeyspaceLimits.getDefaultInstance()),
-                    "Give --quota or another limit to change");
-            keyspace.calls()
-                    .setLimits(keyspace.existing().getId(), limits.limits())
-                    .get();
+            boolean hasLimits = !limits.limits().equals(KeyspaceLimits.getDefaultInstance());
+            refuseIf(!hasLimits && !liftsFence, "Give --quota or another limit to change");
+            KeyspaceRecord found = keyspace.existing();
+            if (hasLimits) {
+                keyspace.calls().setLimits(found.getId(), limits.limits()).get();
+            }
+            for (KeyspaceAlarm alarm : found.getAlarmsList()) {
+                if (liftsFence && KeyspaceMirrors.tagOf(alarm) != 0) {
+                    keyspace.calls()
+                            .administer(
+                                    found.getId(), KeyspaceAdminOp.newBuilder().setDisarm(alarm))
+                            .get();
+                }
+            }
             return keyspace.existing();
         }
     }

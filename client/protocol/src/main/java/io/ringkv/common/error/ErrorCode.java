@@ -160,7 +160,10 @@ public enum ErrorCode {
             317,
             "The shard of this name has 16 000 keyspaces, or 1000 below feature level 6.",
             "Split the shard, or choose another name."),
-    KEYSPACE_CORRUPT(318, "A client has raised the keyspace's alarm CORRUPT.", "Run etcdctl alarm disarm."),
+    KEYSPACE_CORRUPT(
+            318,
+            "A client has raised the keyspace's alarm CORRUPT.",
+            "Use the successor if a promotion has fenced the keyspace, and otherwise run etcdctl alarm disarm."),
     KEYSPACE_MIRRORED(
             320,
             "The keyspace is a mirror, which serves only serializable reads and watches.",

@@ -44,6 +44,10 @@ public final class LegacyKeyspaceOps {
             if (operation.getCreate().hasMirror()) {
                 clear(plain.getCreateBuilder().getMirrorBuilder());
             }
+        } else if (operation.hasRaise()) {
+            plain.getRaiseBuilder().clearByTenant();
+        } else if (operation.hasDisarm()) {
+            plain.getDisarmBuilder().clearByTenant();
         } else if (step.getClaim().hasMirror()) {
             clear(plain.getMirrorBuilder().getClaimBuilder().getMirrorBuilder());
         } else if (step.hasBeat()) {

@@ -3,14 +3,19 @@ package io.ringkv.etcd.api;
 import com.ibm.etcd.api.AlarmMember;
 import com.ibm.etcd.api.AlarmRequest;
 import com.ibm.etcd.api.AlarmType;
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.KeyspaceMetrics;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** The alarms of a keyspace, as one server sees them. */
@@ -64,27 +69,43 @@ final class KeyspaceAlarms {
         if (type != AlarmType.NOSPACE && type != AlarmType.CORRUPT) {
             return CompletableFuture.completedFuture(List.of());
         }
-        KeyspaceAlarm stored = KeyspaceAlarm.newBuilder()
+        boolean isCorrupt = type == AlarmType.CORRUPT;
+        KeyspaceAlarm asTenant = KeyspaceAlarm.newBuilder()
                 .setMember(request.getMemberID())
-                .setCorrupt(type == AlarmType.CORRUPT)
+                .setCorrupt(isCorrupt)
+                .setByTenant(isCorrupt && KeyspaceMirrors.tagOf(request.getMemberID()) != 0)
                 .build();
+        Optional<KeyspaceAlarm> stored = keyspace.getAlarmsList().stream()
+                .filter(each -> each.getMember() == request.getMemberID() && each.getCorrupt() == isCorrupt)
+                .findFirst();
         KeyspaceAdminOp.Builder change = KeyspaceAdminOp.newBuilder();
         if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
-            change.setRaise(stored);
+            change.setRaise(stored.orElse(asTenant));
         } else {
             List<AlarmMember> ended = all();
             if (type == AlarmType.NOSPACE) {
                 metrics.of(keyspace.getName()).forgetRefusal();
             }
-            if (!keyspace.getAlarmsList().contains(stored)) {
+            if (stored.isEmpty()) {
                 ended.removeAll(all());
                 return CompletableFuture.completedFuture(ended);
             }
-            change.setDisarm(stored);
+            change.setDisarm(call.access().isSignedInAdmin() ? stored.get() : asTenant);
         }
         call.access().audit(request.getAction() + " alarm " + type + " in keyspace " + keyspace.getName());
         return call.keyspace()
                 .administer(keyspace.getId(), change)
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        Futures.hasCode(failure, ErrorCode.SAFETY_REFUSED) ? sealed() : failure))
                 .thenApply(done -> List.of(alarmOf(request.getMemberID(), type)));
+    }
+
+    private RingKvException sealed() {
+        return RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                .sentence("This alarm is the fence of a promotion, and the keyspace's successor may take writes")
+                .advice(
+                        "Use the successor. If that will never serve, an admin of the cluster can run ringkv keyspace set "
+                                + keyspace.getName() + " --lift-fence")
+                .build();
     }
 }

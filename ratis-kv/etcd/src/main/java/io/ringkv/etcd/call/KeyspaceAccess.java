@@ -192,6 +192,11 @@ public final class KeyspaceAccess {
         return requireAny().meets(Requirement.ADMIN) || hasRole(KeyspaceNames.ROOT);
     }
 
+    /** Whether the caller has proved to be an admin of the cluster. Nobody has while the keyspace checks no rights. */
+    public boolean isSignedInAdmin() {
+        return caller.isSignedInUser() && requireAny().meets(Requirement.ADMIN);
+    }
+
     /** Whether the user that the caller claims to be has this role of the keyspace. */
     public boolean hasRole(String role) {
         return client.server()

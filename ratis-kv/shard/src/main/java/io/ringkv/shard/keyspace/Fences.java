@@ -14,6 +14,7 @@ import java.util.List;
  *
  * <p>Invariant: a keyspace confirms no renewal while its successor may be open, because the lease could end there. A
  * promotion seals its fence before it opens the mirror, and a fence that was raised in any other way counts as sealed.
+ * A tenant lifts a sealed fence only if it has raised it.
  */
 final class Fences {
     private final Keyspace keyspace;
@@ -37,13 +38,26 @@ final class Fences {
             return;
         }
         boolean hadRefused = refuseRenewals();
-        new KeyspaceLifecycle(keyspace).apply(operation);
-        if (operation.getDisarm().getCorrupt()) {
-            dropUnsealed(operation.getDisarm().getMember());
+        KeyspaceAlarm alarm = liftedBy(operation.getDisarm());
+        new KeyspaceLifecycle(keyspace)
+                .apply(operation.toBuilder().setDisarm(alarm).build());
+        if (alarm.getCorrupt() && !alarm.getByTenant()) {
+            dropUnsealed(alarm.getMember());
         }
         if (hadRefused && !refuseRenewals()) {
             new KeyspaceLeases(keyspace).prolongAll(0);
         }
+    }
+
+    private KeyspaceAlarm liftedBy(KeyspaceAlarm disarm) {
+        KeyspaceAlarm fence = KeyspaceMirrors.alarmOf(disarm.getMember());
+        List<KeyspaceAlarm> alarms = description.getAlarmsList();
+        if (!disarm.getByTenant() || alarms.contains(disarm) || !alarms.contains(fence)) {
+            return disarm;
+        }
+        KeyspaceRefusedException.unless(
+                description.getUnsealedFencesList().contains(fence.getMember()), ErrorCode.SAFETY_REFUSED);
+        return fence;
     }
 
     private void raise(KeyspaceAdminOp operation) {

@@ -4,18 +4,27 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.ibm.etcd.api.AlarmMember;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.KVGrpc;
+import com.ibm.etcd.api.MaintenanceGrpc;
 import io.ringkv.client.KeyspaceSettings;
 import io.ringkv.client.Keyspaces;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.common.Feature;
 import io.ringkv.mirror.PromotionOptions;
 import io.ringkv.mirror.PromotionOptions.Stage;
 import io.ringkv.mirror.Switchover;
 import io.ringkv.mirror.cluster.ShardWorkers;
 import io.ringkv.mirror.cluster.Workers;
 import io.ringkv.mirror.plan.Outcome;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.Passwords;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.util.ArrayList;
@@ -77,6 +86,10 @@ final class FencesIT {
         return port.ask(KVGrpc.getRangeMethod(), "key: '\\0' range_end: '\\0' serializable: true").getKvsList().stream()
                 .map(key -> key.getKey().toStringUtf8())
                 .toList();
+    }
+
+    private static String stateOf(EmbeddedCluster cluster) {
+        return KeyspaceMirrors.stateOf(RunningMirror.describe(cluster, "shop"));
     }
 
     private static void move(EmbeddedCluster from, EmbeddedCluster to) {
@@ -204,5 +217,80 @@ final class FencesIT {
         try (PortClient root = signIn(standby, "root", "secret")) {
             assertThat(keysOf(root)).containsExactly("early");
         }
+    }
+
+    /** Does what {@code etcdctl alarm disarm} does. */
+    private static void disarm(PortClient port) {
+        port.ask(MaintenanceGrpc.getAlarmMethod(), "action: GET")
+                .getAlarmsList()
+                .forEach(alarm -> port.ask(MaintenanceGrpc.getAlarmMethod(), "action: DEACTIVATE " + alarm));
+    }
+
+    @Test
+    void aTenantCannotLiftASealedFenceButAnAdminCan() {
+        setRoot(Keyspaces.of(primary.client()), "secret");
+        User.Builder admin = User.newBuilder()
+                .addRoles("admin")
+                .setPassword(Passwords.hashInKeyspace("own", Feature.MANY_TENANTS.level()));
+        primary.client()
+                .admin()
+                .change(
+                        ChangeRequest.newBuilder()
+                                .setChangeAccess(AccessChange.newBuilder()
+                                        .setName("boss")
+                                        .setAddUser(admin))
+                                .build(),
+                        PortClient.WAIT)
+                .join();
+        move(primary, standby);
+
+        try (PortClient root = signIn(primary, "root", "secret")) {
+            assertThatThrownBy(() -> disarm(root)).hasMessageContaining("ringkv keyspace set shop --lift-fence");
+            AlarmMember fence =
+                    root.ask(MaintenanceGrpc.getAlarmMethod(), "action: GET").getAlarms(0);
+            root.ask(MaintenanceGrpc.getAlarmMethod(), "action: ACTIVATE " + fence);
+            assertThatThrownBy(() -> disarm(root)).hasMessageContaining("--lift-fence");
+        }
+        assertThat(stateOf(primary)).isEqualTo("FENCED");
+
+        try (PortClient boss = signIn(primary, "boss", "own")) {
+            disarm(boss);
+        }
+        assertThat(stateOf(primary)).isEqualTo("OPEN");
+        command(primary, 0, "user delete boss");
+    }
+
+    @Test
+    void withoutAuthenticationOnlyACommandLiftsASealedFence() {
+        command(standby, 0, "keyspace mirror --all --once" + fromPrimary);
+        try (PortClient port = portOf(primary)) {
+            promoteAll(stage -> {
+                if (stage == Stage.DRAIN) {
+                    disarm(port);
+                }
+            });
+            assertThat(List.of(stateOf(primary), stateOf(standby))).containsExactly("OPEN", "MIRROR");
+
+            command(standby, 0, "keyspace promote shop");
+            assertThatThrownBy(() -> disarm(port)).hasMessageContaining("--lift-fence");
+        }
+
+        command(primary, 0, "keyspace set shop --lift-fence");
+
+        assertThat(put(primary, "order")).isPositive();
+    }
+
+    /** A promotion that takes the port for an etcd must be able to undo its attempt. */
+    @Test
+    void aFenceThatWasRaisedOnTheEtcdPortCanBeLiftedThere() {
+        long fence =
+                KeyspaceMirrors.fenceOf(KeyspaceMirror.newBuilder().setTag(1).build());
+        try (PortClient port = portOf(primary)) {
+            port.ask(MaintenanceGrpc.getAlarmMethod(), "action: ACTIVATE alarm: CORRUPT memberID: " + fence);
+            assertThat(stateOf(primary)).isEqualTo("FENCED");
+
+            disarm(port);
+        }
+        assertThat(stateOf(primary)).isEqualTo("OPEN");
     }
 }
