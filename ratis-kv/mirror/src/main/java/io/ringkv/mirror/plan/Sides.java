@@ -187,7 +187,9 @@ public record Sides(String name, long id, KeyspaceRecord target, Head source) {
                 refusal(
                         ErrorCode.SAFETY_REFUSED,
                         "Another mirror has fenced the source of " + name + ", and may take its writes now",
-                        "Follow that keyspace instead. If it was deleted, delete the source too. To use the source again, run etcdctl alarm disarm there");
+                        "Follow that keyspace instead. If it was deleted, delete the source too. To use the source again, run "
+                                + (source.isEtcd() ? "etcdctl alarm disarm" : "ringkv keyspace set with --lift-fence")
+                                + " there");
             case DIVERGED ->
                 refusal(
                         ErrorCode.KEYSPACE_EXISTS,

@@ -216,7 +216,7 @@ public record Verdict(
         } else if (target.getState() == KeyspaceRecord.State.OPEN) {
             return "The keyspace " + name + " is not a mirror. A later promotion has fenced it, so it takes no writes"
                     + " and may lack some. Mirror from the keyspace that has taken over, or if that is lost, run"
-                    + " etcdctl alarm disarm.";
+                    + " ringkv keyspace set " + name + " --lift-fence.";
         }
         return "This cluster has no open keyspace " + name + ".";
     }
