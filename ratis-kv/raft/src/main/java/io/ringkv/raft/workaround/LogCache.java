@@ -120,7 +120,7 @@ public final class LogCache {
      * buffer (Ratis: constructor of {@code SegmentedRaftLog}).
      */
     public static void abandon(RaftGroupMemberId member) {
-        String name = member + "-cacheEviction";
+        String name = InterruptibleEviction.threadName(member);
         Thread[] threads = new Thread[2 * Thread.activeCount()];
         int count = Thread.enumerate(threads);
         for (int i = 0; i < count; i++) {

@@ -3,6 +3,7 @@ package io.ringkv.raft.node;
 import static io.ringkv.raft.node.RaftNodes.await;
 import static io.ringkv.raft.node.RaftNodes.bytes;
 import static io.ringkv.raft.node.RaftNodes.get;
+import static io.ringkv.raft.workaround.RatisInternals.field;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,11 +21,18 @@ import java.lang.ref.WeakReference;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
+import org.apache.ratis.util.AutoCloseableLock;
+import org.apache.ratis.util.AwaitToRun;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -155,6 +163,37 @@ class LogCacheIT {
         cache.applied(11);
         cache.unlessInstallingSnapshot(closed::incrementAndGet);
         assertThat(closed).hasValue(1);
+    }
+
+    /** Guards against this failure: a node that has just restarted, or has just filled a segment, never shuts down. */
+    @Test
+    @SuppressWarnings("try") // the lock is only held
+    void aLogClosesWhileItsEvictionWaitsForTheLock() throws Exception {
+        nodes.schedule = new SnapshotSchedule(1 << 30, 1 << 30, 3_600_000);
+        nodes.tuning = settings -> settings.withSegmentBytes(1 << 20);
+        nodes.start(1);
+        nodes.create(group, 1);
+        writeMuch();
+        var log = (SegmentedRaftLog) nodes.division(1, group).ratis().getRaftLog();
+        var lock = (ReentrantReadWriteLock) field(RaftLogBase.class, "lock").get(log);
+        var eviction =
+                (AwaitToRun) field(SegmentedRaftLog.class, "cacheEviction").get(log);
+        var thread =
+                (Thread) ((AtomicReference<?>) field(AwaitToRun.class, "daemon").get(eviction)).get();
+
+        try (AutoCloseableLock asInClose = log.writeLock()) {
+            // Reading the entries back fills the cache beyond its limit.
+            for (long index = log.getStartIndex(); index < log.getNextIndex(); index++) {
+                log.get(index);
+            }
+            await("the eviction to wait for the lock", () -> {
+                eviction.signal();
+                return lock.hasQueuedThread(thread);
+            });
+            get(CompletableFuture.runAsync(eviction::close));
+        }
+
+        assertThat(thread.isAlive()).isFalse();
     }
 
     private void writeMuch() {

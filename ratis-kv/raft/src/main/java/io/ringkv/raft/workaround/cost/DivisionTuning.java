@@ -3,6 +3,7 @@ package io.ringkv.raft.workaround.cost;
 import static io.ringkv.raft.workaround.RatisInternals.field;
 import static io.ringkv.raft.workaround.RatisInternals.type;
 
+import io.ringkv.raft.workaround.InterruptibleEviction;
 import io.ringkv.raft.workaround.RatisInternals;
 import java.lang.reflect.Field;
 import java.util.function.Supplier;
@@ -23,7 +24,8 @@ public final class DivisionTuning {
             field(type("org.apache.ratis.server.impl.StateMachineUpdater"), "awaitForSignal");
 
     static {
-        RatisInternals.check(InlineReplies.class, LazyWriteBuffer.class, PromptClose.class);
+        RatisInternals.check(
+                InlineReplies.class, InterruptibleEviction.class, LazyWriteBuffer.class, PromptClose.class);
     }
 
     private DivisionTuning() {}
@@ -45,6 +47,7 @@ public final class DivisionTuning {
             LazyWriteBuffer.install(RatisInternals.LOG_WRITER.get(division.getRaftLog()));
             PromptClose.wakeOnClose(RatisInternals.LOG_WRITER.get(division.getRaftLog()));
             InlineReplies.install(division);
+            InterruptibleEviction.install(division);
 
             return updater;
         } catch (IllegalAccessException e) {
