@@ -24,6 +24,7 @@ import io.ringkv.store.engine.EngineStats;
 import io.ringkv.store.engine.ReplicaDigests;
 import io.ringkv.store.query.HistoryPins;
 import java.util.Objects;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the report on one replica that is sent to the manager. */
@@ -33,30 +34,36 @@ public final class ReplicaReports {
     /**
      * The report on a replica, which is null if it is not hosted.
      *
-     * @param instructionFailure why the last instruction failed; empty if it did not
+     * @param instructionFailure for the replica's term, why the last instruction failed; empty if it did not
      */
     public static ReplicaReport of(
-            LedgerEntry entry, @Nullable HostedReplica replica, LostReplicas lost, String instructionFailure) {
+            LedgerEntry entry,
+            @Nullable HostedReplica replica,
+            LostReplicas lost,
+            LongFunction<String> instructionFailure) {
         ReplicaReport.Builder report = ReplicaReport.newBuilder()
                 .setShard(entry.shard().value())
                 .setGroupId(IdMessages.toBytes(entry.group()))
                 .setIncarnation(entry.incarnation())
                 .setLedgerState(stateOf(entry.state()))
-                .setLedgerReplicaEpoch(entry.replicaEpoch())
-                .setInstructionFailure(instructionFailure);
+                .setLedgerReplicaEpoch(entry.replicaEpoch());
         LogPosition remains = lost.endOf(entry.group());
         if (entry.state() == LedgerEntry.State.LOST && remains.index() > 0) {
             report.setQuarantinedLogTerm(remains.term()).setQuarantinedLogIndex(remains.index());
         }
         if (replica == null || entry.state() == LedgerEntry.State.LOST) {
-            return report.setLifeCycle("ABSENT").setFailure(entry.reason()).build();
+            report.setLifeCycle("ABSENT").setFailure(entry.reason());
+        } else {
+            // These values change concurrently, so the order matters: the applied fence, then the staged server, then
+            // the
+            // voters. A server that is no longer staged then appears among the voters if it became one, and no server
+            // is
+            // staged under an older fence once the reported fence has been applied.
+            addState(report, replica);
+            addDivision(report, replica);
         }
-        // These values change concurrently, so the order matters: the applied fence, then the staged server, then the
-        // voters. A server that is no longer staged then appears among the voters if it became one, and no server is
-        // staged under an older fence once the reported fence has been applied.
-        addState(report, replica);
-        addDivision(report, replica);
-        return report.build();
+        return report.setInstructionFailure(instructionFailure.apply(report.getTerm()))
+                .build();
     }
 
     private static LedgerState stateOf(LedgerEntry.State state) {

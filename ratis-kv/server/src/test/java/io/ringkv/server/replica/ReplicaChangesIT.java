@@ -269,8 +269,7 @@ class ReplicaChangesIT {
                 changes.addition(fenced, 4, 1, 2, 3),
                 report -> report.getVotersCount() == 4 && Changes.isSettled(report));
         assertThat(added.getReplicaEpoch()).isEqualTo(fenced);
-        // A transfer that succeeds after its timeout is reported as failed.
-        assertThat(hosts.report(former, shard).getInstructionFailure()).matches("|TRANSFER_LEADER .*TIMED_OUT.*");
+        assertThat(hosts.report(former, shard).getInstructionFailure()).isEmpty();
         hosts.put(shard, "a", "1");
         hosts.awaitValue(4, shard, "a", "1");
     }

@@ -370,7 +370,8 @@ public final class RatisReplicaHost implements ReplicaHost {
     public List<ReplicaReport> reports() {
         return ledger.present().entries().values().stream()
                 .sorted(Comparator.comparing(LedgerEntry::shard).thenComparing(LedgerEntry::incarnation))
-                .map(entry -> ReplicaReports.of(entry, replicas.of(entry.group()), lost, failures.of(entry.group())))
+                .map(entry -> ReplicaReports.of(
+                        entry, replicas.of(entry.group()), lost, term -> failures.of(entry.group(), term)))
                 .toList();
     }
 

@@ -11,16 +11,24 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class InstructionFailures {
     private static final int MAX_CHARS = 300;
 
+    /** @param lastTerm the failure is not reported in later terms */
+    private record Failure(String text, long lastTerm) {}
+
     private final ReplicaLedger ledger;
-    private final ConcurrentHashMap<GroupId, String> failures = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<GroupId, Failure> failures = new ConcurrentHashMap<>();
 
     public InstructionFailures(ReplicaLedger ledger) {
         this.ledger = ledger;
     }
 
     void note(GroupId group, String failure) {
+        noteForTerm(group, failure, Long.MAX_VALUE);
+    }
+
+    /** Notes a failure that the next election makes obsolete. */
+    void noteForTerm(GroupId group, String failure, long term) {
         if (ledger.entry(group) != null) {
-            failures.put(group, failure.length() <= MAX_CHARS ? failure : failure.substring(0, MAX_CHARS));
+            failures.put(group, new Failure(failure.substring(0, Math.min(failure.length(), MAX_CHARS)), term));
         }
     }
 
@@ -29,8 +37,9 @@ public final class InstructionFailures {
         failures.remove(group);
     }
 
-    /** The last failure; empty when there is none. */
-    public String of(GroupId group) {
-        return failures.getOrDefault(group, "");
+    /** The last failure of a replica that is in this term; empty when there is none. */
+    public String of(GroupId group, long term) {
+        Failure last = failures.get(group);
+        return last == null || term > last.lastTerm ? "" : last.text;
     }
 }

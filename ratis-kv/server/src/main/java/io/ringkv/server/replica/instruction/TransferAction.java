@@ -45,6 +45,7 @@ public final class TransferAction implements InstructionAction {
         if (division == null) {
             throw new RefusedException("this server has no open replica of the group");
         }
+        long term = division.runningTerm();
         long target = order.message().getTransferLeader().getTarget();
         if (!division.leadsAndIsReady() || target == self.value()) {
             // Already done, or another server leads; the reports will show that.
@@ -58,10 +59,10 @@ public final class TransferAction implements InstructionAction {
         }
         leaders.accept(order);
         return division.transferLeadership(target, timeoutMillis)
-                .handle((done, failure) -> settle(order, target, failure));
+                .handle((done, failure) -> settle(order, target, term, failure));
     }
 
-    private boolean settle(Order order, long target, @Nullable Throwable failure) {
+    private boolean settle(Order order, long target, long term, @Nullable Throwable failure) {
         int shard = order.message().getShard();
         if (failure == null) {
             LOG.info("event=leadership-transferred shard={} target={}", shard, new ServerId(target));
@@ -71,7 +72,8 @@ public final class TransferAction implements InstructionAction {
                     shard,
                     new ServerId(target),
                     failure.getMessage());
-            failures.note(order.group(), "TRANSFER_LEADER did not succeed: " + failure.getMessage());
+            // The target may still win its election after the timeout.
+            failures.noteForTerm(order.group(), "TRANSFER_LEADER did not succeed: " + failure.getMessage(), term);
         }
         return failure == null;
     }

@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-class LedgerCodecTest {
-    static LedgerEntry entry(int shard, LedgerEntry.State state) {
+public class LedgerCodecTest {
+    public static LedgerEntry entry(int shard, LedgerEntry.State state) {
         return new LedgerEntry(
                 new ShardId(shard),
                 new GroupId(new UUID(17, shard)),
