@@ -17,6 +17,9 @@ if exists "$NAME"; then
   [ "$present" -le "$REPLICAS" ] || refuse "$present nodes run, but this revision provides for $REPLICAS. Raise replicas, or name the others in decommission."
   [[ $reply == *\"secretName\":\"$NAME-member\"* ]] && tls=true || tls=false
   [ "${TLS:-$tls}" = "$tls" ] || refuse "This revision would change tls.enabled to $TLS, and the new pods could not reach the old ones."
+  # Kubernetes refuses this change, but a forced sync deletes the StatefulSet first.
+  mounted=$(field name '"volumeClaimTemplates":[') || refuse "The StatefulSet $NAME does not name its volumes."
+  [ "$mounted" = "$VOLUMES" ] || refuse "This revision would give the nodes other volumes. Set storage.name=$mounted."
   [[ -z $RESTORES || $reply == *'"ringkv.io/restoring":"true"'* ]] || refuse "This revision would stop the backup, and start a restore that has ended. Choose a later one."
   [ -z "$EXPIRY" ] || [ "$(date +%s)" -lt "$EXPIRY" ] || refuse "The certificates of this revision have expired. Go back with helm upgrade."
 elif [ -n "$FORMER_NAME" ] && exists "$FORMER_NAME"; then

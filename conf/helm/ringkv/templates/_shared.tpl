@@ -102,22 +102,6 @@ not when it prunes. With "force", Flux deletes an object to change an immutable 
   "kustomize.toolkit.fluxcd.io/prune" "disabled" "kustomize.toolkit.fluxcd.io/ssa" "IfNotPresent" | toJson }}
 {{- end }}
 
-{{/*
-The metadata of a kept object that Helm renders. `helm upgrade --cleanup-on-fail` deletes what the upgrade has created, whatever its
-annotations, but no hook. So an upgrade creates the object as a hook, with the marks by which the next one adopts it. If its user exists without it,
-hooks may be off, and it is an ordinary object. Takes (root, kind, that user as looked up, name).
-*/}}
-{{- define "ringkv.keptMetadata" -}}
-{{- $root := first . }}
-{{- $metadata := dict "name" (last .) "annotations" (include "ringkv.keep" $root | fromJson) }}
-{{- if and $root.Release.IsUpgrade (not (include "ringkv.isOffline" $root)) (not (index . 2)) (not (lookup "v1" (index . 1) $root.Release.Namespace (last .))) }}
-{{- $_ := merge $metadata.annotations (dict "helm.sh/hook" "pre-upgrade" "helm.sh/hook-weight" "-3"
-  "meta.helm.sh/release-name" $root.Release.Name "meta.helm.sh/release-namespace" $root.Release.Namespace) }}
-{{- $_ = set $metadata "labels" (dict "app.kubernetes.io/managed-by" "Helm") }}
-{{- end }}
-{{- toJson $metadata }}
-{{- end }}
-
 {{- define "ringkv.claim" -}}
 accessModes: [ReadWriteOnce]
 {{- with .className }}

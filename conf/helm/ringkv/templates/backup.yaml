@@ -15,11 +15,21 @@ readinessProbe:
   timeoutSeconds: 5
 {{- end }}
 
+{{/*
+`helm upgrade --cleanup-on-fail` deletes what the upgrade has created, whatever its annotations, but no hook. So an upgrade creates the claim
+as a hook, with the marks by which the next one adopts it. If the backup exists without it, hooks may be off, and it is an ordinary object.
+*/}}
 {{- define "ringkv.backupClaim" -}}
-{{- $name := print (include "ringkv.prefix" .) "-backup" -}}
+{{- $name := print (include "ringkv.prefix" .) "-backup" }}
+{{- $metadata := dict "name" $name "annotations" (include "ringkv.keep" . | fromJson) }}
+{{- if and .Release.IsUpgrade (not (or (include "ringkv.isOffline" .) (lookup "apps/v1" "Deployment" .Release.Namespace $name) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $name))) }}
+{{- $_ := merge $metadata.annotations (dict "helm.sh/hook" "pre-upgrade" "helm.sh/hook-weight" "-3"
+  "meta.helm.sh/release-name" .Release.Name "meta.helm.sh/release-namespace" .Release.Namespace) }}
+{{- $_ = set $metadata "labels" (dict "app.kubernetes.io/managed-by" "Helm") }}
+{{- end -}}
 apiVersion: v1
 kind: PersistentVolumeClaim
-metadata: {{ include "ringkv.keptMetadata" (list . "PersistentVolumeClaim" (lookup "apps/v1" "Deployment" .Release.Namespace $name) $name) }}
+metadata: {{ toJson $metadata }}
 spec:
   {{- include "ringkv.claim" .Values.backup.storage | nindent 2 }}
 {{- end }}

@@ -1,11 +1,12 @@
-{{- if and .Values.tls.enabled .Values.tls.generate }}
+{{- if .Values.tls.generate }}
 {{- $name := include "ringkv.prefix" . }}
 {{- $hosts := concat (list "localhost" $name) .Values.tls.extraHosts }}
 {{- range list "" ".svc" ".svc.cluster.local" }}
 {{- $domain := print $.Release.Namespace . }}
 {{- $hosts = concat $hosts (list (print $name "." $domain) (print "*." $name "-nodes." $domain)) }}
 {{- end }}
-{{- if include "ringkv.isOffline" . }}
+{{- $isOffline := include "ringkv.isOffline" . }}
+{{- if and $isOffline .Values.tls.enabled }}
 {{- /* The chart cannot read its CA, and would make a new one each time. So a job issues the certificates. */}}
 {{- $secrets := list }}
 {{- range list "ca" "member" "admin" "backup" "prometheus" }}
@@ -17,7 +18,8 @@
 {{ include "ringkv.account" $job }}
 ---
 {{ include "ringkv.job" $job }}
-{{- else }}
+{{- else if not $isOffline }}
+{{- /* Also without TLS, so that the upgrade that turns it on need not create the CA: --cleanup-on-fail would delete it, and --no-hooks skip a hook. */}}
 {{- $ca := "" }}
 {{- with (lookup "v1" "Secret" .Release.Namespace (print $name "-ca")).data }}
 {{- $ca = buildCustomCert (get . "tls.crt") (get . "tls.key") }}
@@ -28,10 +30,12 @@ apiVersion: v1
 kind: Secret
 type: kubernetes.io/tls
 metadata:
-  {{- include "ringkv.keptMetadata" (list . "Secret" (lookup "v1" "Secret" .Release.Namespace (print $name "-member")) (print $name "-ca")) | fromJson | toYaml | nindent 2 }}
+  name: {{ $name }}-ca
+  annotations: {{ include "ringkv.keep" . }}
 data:
   tls.crt: {{ b64enc $ca.Cert }}
   tls.key: {{ b64enc $ca.Key }}
+{{- if .Values.tls.enabled }}
 {{- $days := int .Values.tls.days }}
 {{- $certificates := dict "member" (genSignedCert "ringkv-member" (list "127.0.0.1") $hosts $days $ca) }}
 {{- range list "admin" "backup" "prometheus" }}
@@ -48,6 +52,7 @@ data:
   ca.crt: {{ b64enc $ca.Cert }}
   tls.crt: {{ b64enc $certificate.Cert }}
   tls.key: {{ b64enc $certificate.Key }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

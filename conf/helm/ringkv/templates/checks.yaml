@@ -28,11 +28,15 @@
 {{- fail (printf "%d nodes run, but replicas is %d. %s replicas=%d, or remove nodes permanently with --set 'decommission={%s}'" $present $replicas $forgotten $present (join "," $surplus)) }}
 {{- end }}
 {{- $node := first .spec.template.spec.containers }}
-{{- if and (ne $.Values.tls.enabled (toJson $node.args | contains "--tls-cert-file=$(RINGKV_TLS_CERT)")) (not (has "tls" $allowed)) }}
+{{- $hasTls := toJson $node.args | contains "--tls-cert-file=$(RINGKV_TLS_CERT)" }}
+{{- if and (ne $.Values.tls.enabled $hasTls) (not (has "tls" $allowed)) }}
 {{- fail (printf "This upgrade would change tls.enabled to %t, and the new pods could not reach the old ones. %s allowChanges={tls}; see docs/operate/kubernetes.md#upgrade" $.Values.tls.enabled $forgotten) }}
 {{- end }}
 {{- if and $.Values.auth.enabled (eq (dig "metadata" "annotations" "ringkv.io/auth" "" .) "false") (not (has "auth" $allowed)) }}
 {{- fail (printf "This upgrade would enable authentication, which locks out clients without a user. %s allowChanges={auth}" $forgotten) }}
+{{- end }}
+{{- if and $.Values.tls.enabled $.Values.tls.generate (not $hasTls) (not (lookup "v1" "Secret" $.Release.Namespace (print $name "-ca"))) }}
+{{- fail (printf "This release has no CA yet. Nothing was changed. Upgrade once with tls.enabled=false and tls.generate=true, which stores the secret %s-ca, and then turn TLS on" $name) }}
 {{- end }}
 {{- if and (eq $.Values.image "ringkv:local") (ne $node.image "ringkv:local") (not (has "image" $allowed)) }}
 {{- fail (printf "This upgrade would replace the image %s with the default ringkv:local. %s image, or allowChanges={image}" $node.image $forgotten) }}
@@ -85,7 +89,7 @@ hook pre-upgrade before every sync, and `helm install` never does.
 */}}
 {{- $isOffline := include "ringkv.isOffline" . }}
 {{- $variables := dict "REPLICAS" $replicas "TLS" (ternary "" .Values.tls.enabled (and (has "tls" $allowed) (not (empty $isOffline)))) "EXPIRY" "" "FORMER_NAME" "" "KEEP" "" "CLAIM" ""
-  "RESTORES" (ternary (include "ringkv.isRestoring" .) "" (empty $isOffline)) }}
+  "VOLUMES" (include "ringkv.claimName" .) "RESTORES" (ternary (include "ringkv.isRestoring" .) "" (empty $isOffline)) }}
 {{- $names := list $name }}
 {{- $rules := list }}
 {{- if $isOffline }}
