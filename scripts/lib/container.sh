@@ -1,8 +1,7 @@
 # Adapts the JVM's options to the platform: its limits, the sizes that the user sets, and its temporary directory.
 # To be sourced. fit_to_platform starts no program, because every command runs it. See docs/operate/configure.md.
 # shellcheck shell=bash
-# shellcheck disable=SC2154 # read_user_options sets user, early and late
-# shellcheck disable=SC2034 # the launcher uses heap_option
+# shellcheck disable=SC2154 # read_user_options sets user and early, and the launcher heap_option
 
 # Sets `mib` to a size as the JVM reads it, such as 512m or 2g; fails for anything else.
 to_mib() { # size
@@ -88,16 +87,36 @@ last_value() { # prefix, options
 # Likewise, and sets `mib` to that size.
 last_size() { last_value "$@" && to_mib "$value"; }
 
+# The JVM refuses heap sizes that are out of order, so each of the user's gives way to the later ones. If one had to, this sets
+# `heap_sizes` to the options that must follow all others, and adds them to `user`.
+order_heap_sizes() {
+  # -Xms also sets the minimum, which therefore follows it. Each pair is a size and one that may not be smaller.
+  local prefixes=(-Xmx -Xms -XX:MinHeapSize= -XX:SoftMaxHeapSize=) pairs=' 1:0 2:0 2:1 3:0 ' sizes=() mibs=() at size later moved=no mib value
+  heap_sizes=()
+  for ((at = ${#user[@]} - 1; at >= 0; at--)); do
+    for size in 0 1 2 3; do
+      if [ -n "${sizes[size]:-}" ] || ! last_size "${prefixes[size]}" "${user[at]}"; then continue; fi
+      for later in ${sizes[@]+"${!sizes[@]}"}; do
+        if [[ ($pairs == *" $size:$later "* && $mib -gt ${mibs[later]}) || ($pairs == *" $later:$size "* && $mib -lt ${mibs[later]}) ]]; then
+          mib=${mibs[later]} value=${sizes[later]} moved=yes
+        fi
+      done
+      mibs[size]=$mib sizes[size]=$value
+    done
+  done
+  [ $moved = yes ] || return 0
+  for size in "${!sizes[@]}"; do heap_sizes+=("${prefixes[size]}${sizes[size]}"); done
+  user+=("${heap_sizes[@]}")
+  # The JVM reads this variable after its command line.
+  [ -z "${_JAVA_OPTIONS:-}" ] || _JAVA_OPTIONS+=" ${heap_sizes[*]}"
+}
+
 # Sets `heap` to the maximum heap that the JVM will have, in MiB. If the user has set none, it raises the launcher's to hold the sizes
 # that the user has set.
 settle_heap() { # adds to `options`
   local given=(${user[@]+"${user[@]}"} '') prefix memory=$memory_limit percent=''
   if last_size -Xmx "${given[@]}"; then
     heap=$mib
-    # A platform's maximum gives way to a later initial size, like RINGKV_HEAP.
-    if ! last_size -Xmx ${late[@]+"${late[@]}"} && last_size -Xms ${late[@]+"${late[@]}"} && [ "$mib" -gt "$heap" ]; then
-      heap=$mib heap_option=-Xmx$value user+=("-Xmx$value")
-    fi
     return 0
   fi
   if last_value -XX:MaxRAMFraction= "${given[@]}" && [[ $value =~ ^[1-9][0-9]*$ ]]; then percent=$((100 / value)); fi
@@ -164,13 +183,13 @@ fit_machine() { # command, number of processes on the machine; adds to `options`
   options+=("-Xmx$((heap < least ? least : heap > 8192 ? 8192 : heap))m")
 }
 
-# The JVM refuses to start with an initial heap above the maximum. That of the launcher, or of a platform that sets one for all JVMs,
-# gives way to a smaller maximum. Call it when `options` are otherwise complete.
+# The JVM refuses to start with an initial heap above the maximum. That of the launcher gives way to a smaller maximum.
+# Call it when `options` are otherwise complete.
 fit_initial_sizes() { # adds to `options`
   local given=(${early[@]+"${early[@]}"} "${options[@]}") heap mib value
   last_size -Xmx "${options[@]}" ${user[@]+"${user[@]}"} || return 0
   heap=$mib
-  if last_size -Xms "${given[@]}" && [ "$mib" -gt "$heap" ]; then options+=("-Xms${heap}m"); fi
+  if last_size -Xms "${options[@]}" && [ "$mib" -gt "$heap" ]; then options+=("-Xms${heap}m"); fi
   # A young generation that was meant for a larger heap would leave no room for the old one. The user's own pair of sizes stays.
   last_size -Xmn "${given[@]}" && [ "$mib" -gt $((heap / 2)) ] || return 0
   [[ " ${early[*]:-} " == *" -Xmn$value "* ]] && last_size -Xmx "${early[@]}" && [ "$mib" = "$heap" ] || options+=("-Xmn$((heap / 3))m")

@@ -57,6 +57,7 @@ expand_options() { # text, depth of files, prefix of each option
       -XX:VMOptionsFile=*) file=${word#*=} ;;
       -XX:Flags=*) file=${word#*=} prefix=-XX: ;;
       -XX:MaxHeapSize=*) expanded+=("-Xmx${word#*=}"); continue ;;
+      -Xms*) expanded+=("$word" "-XX:MinHeapSize=${word#-Xms}"); continue ;;
       -XX:InitialHeapSize=*) expanded+=("-Xms${word#*=}"); continue ;;
       *) expanded+=("$word"); continue ;;
     esac
@@ -68,15 +69,13 @@ expand_options() { # text, depth of files, prefix of each option
   done
 }
 
-# Sets `user` to the user's options, in the order in which the JVM reads them, and `early` and `late` to those before and after the launcher's.
+# Sets `user` to the user's options, in the order in which the JVM reads them, and `early` to those before the launcher's.
 read_user_options() { # the option for RINGKV_HEAP, if any
   local expanded=()
   expand_options "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}"
   early=(${expanded[@]+"${expanded[@]}"})
-  expanded=()
   expand_options "$* ${RINGKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
-  late=(${expanded[@]+"${expanded[@]}"})
-  user=(${early[@]+"${early[@]}"} ${late[@]+"${late[@]}"})
+  user=(${expanded[@]+"${expanded[@]}"})
 }
 
 # Sets `name` to what an option sets, such as UseG1GC, Xmx or Dfile.encoding.
@@ -113,8 +112,7 @@ find_rivals() { # its name
     *) rivals='' ;;
   esac
   case "$1" in
-    UnlockDiagnosticVMOptions | -enable-native-access) ;; # they add to the user's
-    Xlog) rivals='early-log' ;; # -Xlog:disable ends only the logs that come before it
+    UnlockDiagnosticVMOptions | -enable-native-access | Xlog) ;; # they add to the user's
     *) rivals+=" $1" ;;
   esac
 }
@@ -128,7 +126,6 @@ yield_to_user() {
     names+="$name "
     [[ ! $option =~ $COLLECTOR ]] || names+='collector '
   done
-  [[ ! " ${early[*]:-}" =~ \ -(Xlog|verbose) ]] || names+='early-log '
   for option in "${options[@]}"; do
     name_option "$option"
     find_rivals "$name"
@@ -136,6 +133,18 @@ yield_to_user() {
     kept+=("$option")
   done
   options=("${kept[@]}")
+}
+
+# Moves the launcher's -Xlog options ahead of the user's, because -Xlog:disable ends the logs that come before it.
+precede_user_logs() {
+  local kept=() option logs='' first=JDK_JAVA_OPTIONS
+  [[ " ${early[*]:-}" =~ \ -(Xlog|verbose) ]] || return 0
+  for option in "${options[@]}"; do
+    if [[ $option == -Xlog:* ]]; then logs+="$option "; else kept+=("$option"); fi
+  done
+  options=("${kept[@]}")
+  [ -z "${JAVA_TOOL_OPTIONS:-}" ] || first=JAVA_TOOL_OPTIONS
+  export "$first=$logs${!first}"
 }
 
 # Turns off all of the user's collectors but the last, because the JVM refuses two. `words` are the options that follow `options`.

@@ -66,6 +66,43 @@ final class JvmOptionsIT {
                 .containsPattern(" " + flag + " += " + value + " ");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "-Xms300m, InitialHeapSize",
+        "-XX:InitialHeapSize=300m, InitialHeapSize",
+        "-XX:MinHeapSize=300m, MinHeapSize",
+        "-XX:SoftMaxHeapSize=300m, SoftMaxHeapSize"
+    })
+    void theLaterOfRingKvHeapAndALargerSizeWins(String option, String flag) throws Exception {
+        for (String variable : VARIABLES) {
+            long bytes = (VARIABLES.indexOf(variable) < 2 ? 128L : 300L) << 20;
+            assertThat(flags("node", Map.of("RINGKV_HEAP", "128m", variable, option)))
+                    .as(variable)
+                    .containsPattern(" MaxHeapSize += " + bytes + " ")
+                    .containsPattern(" " + flag + " += " + bytes + " ");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "-Xms300m -Xmx128m, 128, 128, 128",
+        "-XX:MaxHeapSize=128m -Xms300m, 300, 300, 300",
+        "-Xmx128m -Xms300m -Xms64m, 64, 64, 128",
+        "-Xms64m -XX:InitialHeapSize=300m -Xmx128m, 64, 128, 128",
+        "-Xmx300m -XX:MinHeapSize=128m -XX:InitialHeapSize=64m, 64, 64, 300",
+        "-XX:InitialHeapSize=300m -Xmx64m -XX:MinHeapSize=128m, 128, 128, 128"
+    })
+    void theLaterOfTheHeapSizesInOneVariableWins(String options, long minimum, long initial, long maximum)
+            throws Exception {
+        for (String variable : VARIABLES) {
+            assertThat(flags("node", variable, options))
+                    .as(variable)
+                    .containsPattern(" MinHeapSize += " + (minimum << 20) + " ")
+                    .containsPattern(" InitialHeapSize += " + (initial << 20) + " ")
+                    .containsPattern(" MaxHeapSize += " + (maximum << 20) + " ");
+        }
+    }
+
     @Test
     void theLastCollectorWinsAmongAllVariables() throws Exception {
         Map<String, String> variables = Map.of(
@@ -101,23 +138,42 @@ final class JvmOptionsIT {
         assertThat(log).content().contains("Using G1");
     }
 
+    /** G1 warns of these two sizes if they are on the command line. */
+    @Test
+    void warningsStayOffStandardOutputBesideALogOfTheUser() throws Exception {
+        for (String variable : VARIABLES) {
+            Path log = directory.resolve(variable);
+            Map<String, String> variables = new HashMap<>(Map.of(variable, "-Xlog:gc:file=" + log));
+            variables.merge("RINGKV_JAVA_OPTS", " -XX:NewSize=20m -XX:MaxNewSize=10m", String::concat);
+            try (CommandRun run = start("node", variables)) {
+                assertThat(run.exitCode()).as(run.said()).isZero();
+                assertThat(run.out()).as(variable).doesNotContain("[warning]");
+                assertThat(run.err()).as(variable).contains("[warning]");
+                assertThat(log).content().contains("Using G1");
+            }
+        }
+    }
+
     private String flags(String command, String variable, String options) throws Exception {
         return flags(command, Map.of(variable, options));
     }
 
     private String flags(String command, Map<String, String> variables) throws Exception {
+        try (CommandRun run = start(command, variables)) {
+            assertThat(run.exitCode()).as(run.said()).isZero();
+            assertThat(run.err()).doesNotContain("[warning]", "VM warning: NewSize");
+            return run.out();
+        }
+    }
+
+    private CommandRun start(String command, Map<String, String> variables) throws Exception {
         Map<String, String> environment = new HashMap<>(Map.of("RINGKV_HEAP", "", "RINGKV_CLASS_DATA", "keep"));
         VARIABLES.forEach(name -> environment.put(name, ""));
         environment.putAll(variables);
         environment.merge(
                 command.equals("get") ? "RINGKV_CLI_JAVA_OPTS" : "RINGKV_JAVA_OPTS",
-                " -XX:+PrintFlagsFinal -version",
+                " -XX:+PrintFlagsFinal --dry-run",
                 String::concat);
-        try (CommandRun run =
-                CommandRun.start(directory, environment, List.of(ClusterProcesses.LAUNCHER.toString(), command))) {
-            assertThat(run.exitCode()).as(run.said()).isZero();
-            assertThat(run.err()).doesNotContain("[warning]", "VM warning: NewSize");
-            return run.out();
-        }
+        return CommandRun.start(directory, environment, List.of(ClusterProcesses.LAUNCHER.toString(), command));
     }
 }

@@ -41,7 +41,7 @@ final class AotScriptIT {
                         case "$*" in
                           *Training*) env >>%1$s/trainings; [ ! -e %1$s/fails ] ;;
                           *AOTMode=create*-XX:-AOTAdapterCaching*) for last; do :; done; echo cache >"${last#*=}" ;;
-                          *) echo "$*" ;;
+                          *) echo "$JAVA_TOOL_OPTIONS $JDK_JAVA_OPTIONS $*" ;;
                         esac
                         """.formatted(directory));
         assertThat(directory.resolve("root/jdk/bin/java").toFile().setExecutable(true))
@@ -82,6 +82,16 @@ final class AotScriptIT {
                 "-Xshare:off", "-XX:SharedArchiveFile=own", "-XX:AOTMode=off", "-XX:+UseZGC", "-javaagent:a.jar")) {
             machine.variable("JAVA_TOOL_OPTIONS", option);
             assertThat(run("keep", "node")).as(option).doesNotContain(CACHE);
+        }
+    }
+
+    @Test
+    void theWarningsAboutACacheAreTurnedOffBeforeTheLogsOfTheUser() throws Exception {
+        for (String variable : List.of("JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS")) {
+            machine.variable(variable, "-Xlog:gc:file=" + variable);
+            assertThat(run("make", "node"))
+                    .containsSubsequence("-Xlog:disable", "aot*=off:stderr", "-Xlog:gc:file=" + variable, CACHE)
+                    .containsOnlyOnce("-Xlog:disable");
         }
     }
 
