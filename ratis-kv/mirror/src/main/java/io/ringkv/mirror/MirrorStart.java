@@ -257,7 +257,7 @@ final class MirrorStart {
             options.note(
                     target.name(),
                     "may belong to another tenant now, so these grants were revoked: " + String.join("; ", revoked)
-                            + ". Give those that are needed again with ringkv role grant");
+                            + ". Give those that are needed again with ringkv role grant or ringkv user grant");
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.ringkv.mirror;
 
+import io.ringkv.auth.rules.DeletedLives;
 import com.google.common.hash.Hashing;
 import io.ringkv.auth.rules.AccessText;
 import io.ringkv.client.backup.Waits;
@@ -73,11 +74,16 @@ final class UserSync {
         return KeyspaceRules.of(cluster, target.name());
     }
 
-    /** Describes each grant that a role of the cluster has in the mirror. */
+    /** Describes each grant that a role of the cluster has in the mirror, and each role that a user of it has there. */
     List<String> clusterGrants() {
-        return KeyspaceRules.rolesInto(Waits.result(target.users.read(target.name())), target.name()).stream()
-                .flatMap(role -> role.getGrantsList().stream()
-                        .map(grant -> "role " + role.getName() + ", " + AccessText.of(grant)))
+        AccessRules cluster = Waits.result(target.users.read(target.name()));
+        return Stream.concat(
+                        KeyspaceRules.rolesInto(cluster, target.name()).stream()
+                                .flatMap(role -> role.getGrantsList().stream()
+                                        .map(grant -> "role " + role.getName() + ", " + AccessText.of(grant))),
+                        DeletedLives.membersOf(target.name(), cluster.getUsersList()).stream()
+                                .flatMap(user -> user.getRolesList().stream()
+                                        .map(role -> "user " + user.getName() + ", role " + role)))
                 .toList();
     }
 
@@ -115,7 +121,7 @@ final class UserSync {
             return wanted;
         }
         // Users that the mirror has to refuse are found again and again, and must not cost a ticket each time.
-        var unused = prepare(wanted, present.getEnabled(), verified, 0);
+        var unused = prepare(wanted, verified, 0);
         if (areTrusted(wanted, requireMirror(id, verified))) {
             installed = null;
             long ticket = tickets.next();
@@ -129,10 +135,11 @@ final class UserSync {
     private AccessRules installLatest(long id, Head verified, AccessRules present, long ticket) {
         AccessRules wanted = source.users(true);
         if (areTrusted(wanted, requireMirror(id, verified))) {
-            prepare(wanted, present.getEnabled(), verified, ticket).run();
+            prepare(wanted, verified, ticket).run();
             // The managers store the users of an etcd in another form, so reading them back would always find a
             // difference.
             installed = verified.isEtcd() ? resultOf(wanted, present) : null;
+            isProtected |= needsProtection(wanted);
         }
         return wanted;
     }
@@ -213,12 +220,19 @@ final class UserSync {
     }
 
     private boolean differ(AccessRules wanted, AccessRules present, Head head) {
-        return endsProtection(wanted, head) || !resultOf(wanted, present).equals(present);
+        return (needsProtection(wanted) && !isProtected)
+                || endsProtection(wanted, head)
+                || !resultOf(wanted, present).equals(present);
+    }
+
+    /** The authentication of the mirror's cluster does not replace it, because an admin may disable that. */
+    private static boolean needsProtection(AccessRules wanted) {
+        return wanted.getEnabled() && KeyspaceRules.hasRoot(wanted);
     }
 
     /** A keyspace loses its own protection when its source does. For an etcd it keeps it, as in an import. */
     private boolean endsProtection(AccessRules wanted, Head head) {
-        return isProtected && !head.isEtcd() && !(wanted.getEnabled() && KeyspaceRules.hasRoot(wanted));
+        return isProtected && !head.isEtcd() && !needsProtection(wanted);
     }
 
     /**
@@ -277,7 +291,7 @@ final class UserSync {
         Sides sides = sidesAfter(head);
         if (!endsFormer && Sides.isCopied(keyspace)) {
             return differ(wanted, present, head) && areTrusted(wanted, sides)
-                    ? Optional.of(ticket -> prepare(wanted, present.getEnabled(), head, ticket))
+                    ? Optional.of(ticket -> prepare(wanted, head, ticket))
                     : Optional.empty();
         }
         requireChecked(sides);
@@ -288,7 +302,7 @@ final class UserSync {
         // installed again.
         boolean hasUsers = wanted.getUsersCount() > 0;
         return hasUsers || !resultOf(wanted, present).equals(present)
-                ? Optional.of(ticket -> prepareKeeping(wanted, present.getEnabled() && !hasUsers, ticket))
+                ? Optional.of(ticket -> prepareKeeping(wanted, isProtected && !hasUsers, ticket))
                 : Optional.empty();
     }
 
@@ -299,18 +313,18 @@ final class UserSync {
                 .build();
     }
 
-    private Runnable prepare(AccessRules wanted, boolean checksRights, Head head, long ticket) {
+    private Runnable prepare(AccessRules wanted, Head head, long ticket) {
         return endsProtection(wanted, head)
                 ? target.users.prepare(target.name(), wanted, true, ticket)
-                : prepareKeeping(wanted, checksRights, ticket);
+                : prepareKeeping(wanted, isProtected, ticket);
     }
 
     /** Only a new protection waits for all servers. Otherwise, one that is down would stop the mirror. */
-    private Runnable prepareKeeping(AccessRules wanted, boolean checksRights, long ticket) {
+    private Runnable prepareKeeping(AccessRules wanted, boolean hasProtection, long ticket) {
         return target.users.prepare(
                 target.name(),
                 wanted.toBuilder()
-                        .setEnabled(wanted.getEnabled() && !checksRights)
+                        .setEnabled(wanted.getEnabled() && !hasProtection)
                         .build(),
                 false,
                 ticket);

@@ -132,7 +132,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
     }
 
     /** The users of the cluster that have roles of a keyspace, with only those roles. */
-    static List<User> membersOf(String keyspace, Collection<User> users) {
+    public static List<User> membersOf(String keyspace, Collection<User> users) {
         return withRoles(
                 users.stream()
                         .filter(user -> KeyspaceNames.keyspaceOf(user.getName()).isEmpty()),

@@ -5,10 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.auth.rules.DeletedLives;
 import io.ringkv.auth.rules.Policy;
+import io.ringkv.client.KeyspaceSettings;
+import io.ringkv.client.Keyspaces;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Users;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.file.SortedSpool;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.support.archive.Archive;
 import io.ringkv.support.archive.PointChoice;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -55,6 +61,12 @@ final class CopiedTenantsIT {
                 .strip();
     }
 
+    /** Does what {@code etcdctl auth enable} and {@code auth disable} do in the primary. */
+    private void setProtected(String name, boolean isProtected) {
+        new Users(primary.client(), PortClient.WAIT)
+                .change(AccessChange.newBuilder().setName(name).setSetProtected(isProtected));
+    }
+
     @Test
     void aStoppedMirrorStaysWithItsCustomer() {
         String mirror = "keyspace mirror stopped --once" + fromPrimary;
@@ -72,6 +84,39 @@ final class CopiedTenantsIT {
 
         command(standby, 0, accept);
         assertThat(admittedIn(standby, "stopped", handover)).isEqualTo("next");
+    }
+
+    @Test
+    void acceptingAnotherCustomerNamesEachRightThatTheClusterLoses() {
+        String mirror = "keyspace mirror granted --once" + fromPrimary;
+        Keyspaces.of(primary.client())
+                .create("granted", KeyspaceSettings.defaults().withRootPassword("secret"))
+                .join();
+        command(standby, 0, mirror);
+        command(standby, 0, "user add support --no-password --role granted/root");
+        giveToNextCustomer(primary, "granted");
+
+        assertThat(command(standby, 0, mirror + " --accept-source"))
+                .contains("were revoked: user support, role granted/root.");
+    }
+
+    @Test
+    void aStandbyWithAuthenticationRecordsTheLaterProtectionOfATenant() {
+        String mirror = "keyspace mirror late --once" + fromPrimary;
+        Keyspaces.of(primary.client())
+                .create("late", KeyspaceSettings.defaults().withRootPassword("secret"))
+                .join();
+        setProtected("late", false);
+        try (EmbeddedCluster guarded = EmbeddedCluster.start(NODE)) {
+            guarded.enableAuthentication();
+            command(guarded, 0, mirror);
+            setProtected("late", true);
+
+            command(guarded, 0, mirror);
+
+            assertThat(KeyspaceRules.isProtected(Shards.of(guarded.client()).users(PortClient.WAIT), "late"))
+                    .isTrue();
+        }
     }
 
     @Test
