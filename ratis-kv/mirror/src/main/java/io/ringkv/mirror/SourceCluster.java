@@ -44,6 +44,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** Another cluster whose keyspaces are mirrored. It holds no connection or thread for a keyspace. Thread-safe. */
 public final class SourceCluster {
@@ -349,9 +350,13 @@ public final class SourceCluster {
         public void lift(long fence) {
             Head head = observe();
             if (head.isOpen()) {
-                Waits.result(calls.administer(
-                        head.keyspace().getId(),
-                        KeyspaceAdminOp.newBuilder().setDisarm(KeyspaceMirrors.alarmOf(fence))));
+                // The record may not show yet what an interrupted call is raising.
+                KeyspaceAlarm own = KeyspaceMirrors.alarmOf(fence);
+                Stream.concat(Stream.of(own), KeyspaceMirrors.matching(head.alarms(), own).stream())
+                        .distinct()
+                        .forEach(alarm -> Waits.result(calls.administer(
+                                head.keyspace().getId(),
+                                KeyspaceAdminOp.newBuilder().setDisarm(alarm))));
             }
         }
     }

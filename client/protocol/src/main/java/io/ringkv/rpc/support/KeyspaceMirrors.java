@@ -1,5 +1,6 @@
 package io.ringkv.rpc.support;
 
+import java.util.List;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
@@ -102,6 +103,13 @@ public final class KeyspaceMirrors {
 
     public static KeyspaceAlarm alarmOf(long fence) {
         return KeyspaceAlarm.newBuilder().setMember(fence).setCorrupt(true).build();
+    }
+
+    /** The alarms with this member and type, whoever has raised them. */
+    public static List<KeyspaceAlarm> matching(List<KeyspaceAlarm> alarms, KeyspaceAlarm wanted) {
+        return alarms.stream()
+                .filter(each -> each.getMember() == wanted.getMember() && each.getCorrupt() == wanted.getCorrupt())
+                .toList();
     }
 
     /** The state to show to operators, which is MIRROR or FENCED for such an open keyspace. */

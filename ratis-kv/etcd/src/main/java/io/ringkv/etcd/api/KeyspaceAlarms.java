@@ -75,8 +75,7 @@ final class KeyspaceAlarms {
                 .setCorrupt(isCorrupt)
                 .setByTenant(isCorrupt && KeyspaceMirrors.tagOf(request.getMemberID()) != 0)
                 .build();
-        Optional<KeyspaceAlarm> stored = keyspace.getAlarmsList().stream()
-                .filter(each -> each.getMember() == request.getMemberID() && each.getCorrupt() == isCorrupt)
+        Optional<KeyspaceAlarm> stored = KeyspaceMirrors.matching(keyspace.getAlarmsList(), asTenant).stream()
                 .findFirst();
         KeyspaceAdminOp.Builder change = KeyspaceAdminOp.newBuilder();
         if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.ibm.etcd.api.AlarmMember;
 import com.ibm.etcd.api.AuthGrpc;
+import com.ibm.etcd.api.AuthenticateRequest;
 import com.ibm.etcd.api.KVGrpc;
 import com.ibm.etcd.api.MaintenanceGrpc;
 import io.ringkv.client.KeyspaceSettings;
@@ -13,11 +14,14 @@ import io.ringkv.client.Keyspaces;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.Feature;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.mirror.PromotionOptions;
 import io.ringkv.mirror.PromotionOptions.Stage;
 import io.ringkv.mirror.Switchover;
 import io.ringkv.mirror.cluster.ShardWorkers;
 import io.ringkv.mirror.cluster.Workers;
+import io.ringkv.mirror.etcd.EtcdSource;
+import io.ringkv.mirror.etcd.MemberProcesses;
 import io.ringkv.mirror.plan.Outcome;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.ChangeRequest;
@@ -29,6 +33,7 @@ import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -292,5 +297,56 @@ final class FencesIT {
             disarm(port);
         }
         assertThat(stateOf(primary)).isEqualTo("OPEN");
+    }
+
+    @Test
+    void anAbortLiftsAFenceThatWasRaisedOnTheEtcdPort() {
+        command(standby, 0, "keyspace mirror shop --once" + fromPrimary);
+        long fence =
+                KeyspaceMirrors.fenceOf(RunningMirror.describe(standby, "shop").getMirror());
+        try (PortClient port = portOf(primary)) {
+            port.ask(MaintenanceGrpc.getAlarmMethod(), "action: ACTIVATE alarm: CORRUPT memberID: " + fence);
+        }
+
+        command(standby, 0, "keyspace promote shop --abort" + fromPrimary);
+
+        assertThat(stateOf(primary)).isEqualTo("OPEN");
+    }
+
+    /** Takes the port of the primary for an etcd, whose tenant acts at one stage of the promotion. */
+    private Outcome moveFromPort(Stage when, Consumer<PortClient> tenant) {
+        try (PortClient port = portOf(primary)) {
+            command(standby, 0, "keyspace mirror shop --once --without-users --from-etcd " + port.address);
+            EtcdSource source = new EtcdSource(
+                    port.address,
+                    List.of(port.channel()),
+                    new MemberProcesses(Optional.empty()),
+                    AuthenticateRequest.getDefaultInstance(),
+                    PortClient.WAIT,
+                    NanoClock.system());
+            return switchover(stage -> {
+                        if (stage == when) {
+                            tenant.accept(port);
+                        }
+                    })
+                    .one("shop", source);
+        }
+    }
+
+    @Test
+    void aMoveFromTheEtcdPortFailsIfTheTenantLiftsItsFence() {
+        assertThat(moveFromPort(Stage.DRAIN, FencesIT::disarm).state()).isEqualTo(Outcome.State.MIRROR);
+        assertThat(moveFromPort(Stage.OPEN, FencesIT::disarm).state()).isEqualTo(Outcome.State.DIVERGED);
+    }
+
+    @Test
+    void aMoveFromTheEtcdPortFailsIfTheTenantLiftsItsFenceAndShutsTheCommandOut() {
+        Outcome outcome = moveFromPort(Stage.OPEN, port -> {
+            disarm(port);
+            setRoot(Keyspaces.of(primary.client()), "secret");
+            signIn(primary, "root", "secret").close();
+        });
+
+        assertThat(outcome.state()).isEqualTo(Outcome.State.UNKNOWN);
     }
 }
