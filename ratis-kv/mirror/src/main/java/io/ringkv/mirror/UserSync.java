@@ -319,7 +319,7 @@ final class UserSync {
                 : prepareKeeping(wanted, isProtected, ticket);
     }
 
-    /** Only a new protection waits for all servers. Otherwise, one that is down would stop the mirror. */
+    /** Only a new protection shuts out the servers that lack it, or below feature level 7 waits for them. */
     private Runnable prepareKeeping(AccessRules wanted, boolean hasProtection, long ticket) {
         return target.users.prepare(
                 target.name(),

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Users;
+import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.common.Feature;
@@ -12,6 +13,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.support.KeyspaceRules;
@@ -22,7 +24,8 @@ import java.util.function.Supplier;
 /**
  * Carries users, roles and protection into a keyspace that is imported or restored. The methods block.
  *
- * <p>Invariant: a keyspace whose source checks rights opens only after all servers check them too, or after a warning.
+ * <p>Invariant: a keyspace whose source checks rights opens only after no server would serve it without checking them,
+ * or after a warning.
  */
 public final class UserCopy {
     /** The users and roles that belong to the keys of a source. */
@@ -50,6 +53,7 @@ public final class UserCopy {
 
     private final Shards shards;
     private final Users cluster;
+    private final KeyspaceCalls target;
     private final String keyspace;
     private final Consumer<String> warnings;
     private final long ticket;
@@ -65,6 +69,7 @@ public final class UserCopy {
         this.ticket = ticket;
         this.shards = Shards.of(client);
         this.cluster = new Users(client, target.timeout());
+        this.target = target;
         this.keyspace = target.name();
         this.warnings = warnings;
     }
@@ -192,10 +197,22 @@ public final class UserCopy {
             cluster.change(change().setInstallKeyspace(users.toBuilder().setEnabled(users.getEnabled() && hasRoot)));
             if (users.getEnabled() && !present.getEnabled()) {
                 // Also if it was protected before: that may stem from a run that has failed here.
-                cluster.awaitServers();
+                enforceProtection();
                 KeyspaceRules.warning(List.of(ByteString.copyFromUtf8(keyspace)))
                         .ifPresent(warnings);
             }
         };
+    }
+
+    /** A server that is down or cut off does not know of the protection, so the shard must refuse it. */
+    private void enforceProtection() {
+        if (Feature.KEYSPACE_LIVES.isActive(shards.map().activeLevel())) {
+            Waits.result(target.administer(
+                    Waits.result(target.describe()).getId(),
+                    KeyspaceAdminOp.newBuilder()
+                            .setAccessVersion(cluster.read(keyspace).getVersion())));
+        } else {
+            cluster.awaitServers();
+        }
     }
 }

@@ -7,10 +7,16 @@ import com.ibm.etcd.api.KVGrpc;
 import com.ibm.etcd.api.MaintenanceGrpc;
 import io.ringkv.client.KeyspaceSettings;
 import io.ringkv.client.Keyspaces;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A server that cannot reach the managers keeps its former access rules, and still reaches the shards. */
 final class CutOffPortIT {
@@ -92,11 +98,54 @@ final class CutOffPortIT {
         }
     }
 
+    /** What brings a protection to a mirror. */
+    enum Arrival {
+        FIRST_COPY,
+        ACCEPTED_SOURCE,
+        CHANGE_OF_USERS
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aMirrorGetsItsProtectionWithoutItAndIsNeverOpenThere(Arrival arrival, @TempDir Path backup) {
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(options().withServerSetting("etcd.keyspace", "standby"));
+                PortClient anybody = new PortClient(cluster, "s3", "etcd")) {
+            String mirror = "keyspace mirror standby --once --source shop --from-cluster " + cluster.endpoints();
+            PortClient.command(cluster, 0, "keyspace create shop");
+            PortClient.command(cluster, 0, "backup create " + backup);
+            Shards.of(cluster.client())
+                    .keyspace("shop", PortClient.WAIT)
+                    .write(PortClient.parse("txn { then { put { key: 'k' } } }", KeyspaceWriteOp.class).toBuilder())
+                    .join();
+            if (arrival != Arrival.FIRST_COPY) {
+                PortClient.command(cluster, 0, mirror);
+            }
+            cluster.cutLink("s3", "m1");
+            if (arrival == Arrival.ACCEPTED_SOURCE) {
+                PortClient.command(cluster, 0, "keyspace delete shop --yes --keep-users");
+                PortClient.command(cluster, 0, "keyspace restore shop --from " + backup);
+            }
+            Keyspaces.of(cluster.client())
+                    .update("shop", KeyspaceSettings.defaults().withRootPassword(BadNeighbour.PASSWORD))
+                    .join();
+
+            PortClient.command(cluster, 0, mirror + (arrival == Arrival.ACCEPTED_SOURCE ? " --accept-source" : ""));
+
+            PortClient.command(cluster, 0, "keyspace promote standby --force");
+            assertThatThrownBy(anybody::all).hasMessageContaining(GONE);
+            assertThatThrownBy(() -> anybody.put("k", "stolen")).hasMessageContaining(GONE);
+            cluster.heal();
+            awaitRules(cluster, "s3");
+            assertThatThrownBy(anybody::all).hasMessageContaining("user name is empty");
+        }
+    }
+
     private static EmbeddedCluster start() {
-        return EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(3)
-                .withManagers(1)
-                .withShards(1)
-                .withServerSetting("etcd.port", "0"));
+        return EmbeddedCluster.start(options());
+    }
+
+    private static EmbeddedClusterOptions options() {
+        return EmbeddedClusterOptions.ofServers(3).withManagers(1).withShards(1).withServerSetting("etcd.port", "0");
     }
 
     private static PortClient signIn(EmbeddedCluster cluster, String server) {
