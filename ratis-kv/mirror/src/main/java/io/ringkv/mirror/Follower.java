@@ -228,7 +228,9 @@ final class Follower {
     /** Users that cannot be read or installed hold up the keys only if those would be open to everybody. */
     private void followUsers(Session current) {
         try {
-            if (!options.withoutUsers()) {
+            if (options.withoutUsers()) {
+                users.followWithoutUsers(current.keyspace().getId(), current.source());
+            } else {
                 users.follow(current.keyspace().getId(), current.source(), options.once());
             }
             usersFailure = "";

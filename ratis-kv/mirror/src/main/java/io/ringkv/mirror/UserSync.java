@@ -1,8 +1,8 @@
 package io.ringkv.mirror;
 
-import io.ringkv.auth.rules.DeletedLives;
 import com.google.common.hash.Hashing;
 import io.ringkv.auth.rules.AccessText;
+import io.ringkv.auth.rules.DeletedLives;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.common.error.ErrorCode;
@@ -193,6 +193,14 @@ final class UserSync {
     Optional<Runnable> prepareWithoutUsers(Head head, Runnable check) {
         List<DeletedKeyspace> lives = readLives(head);
         return lives.isEmpty() ? Optional.empty() : Optional.of(prepareLives(List.of(), lives, check));
+    }
+
+    /** For a mirror without users: tells the former owners of the name once after each {@link #forget}. */
+    void followWithoutUsers(long id, Head verified) {
+        if (toldLives == null) {
+            prepareWithoutUsers(verified, () -> requireMirror(id, verified)).ifPresent(Runnable::run);
+            toldLives = source.earlierLives();
+        }
     }
 
     /**

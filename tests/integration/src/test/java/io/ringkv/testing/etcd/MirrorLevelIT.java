@@ -29,7 +29,8 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A mirror process that outlives feature level 6 in its cluster. */
 final class MirrorLevelIT {
@@ -38,15 +39,16 @@ final class MirrorLevelIT {
 
     private final AtomicInteger level = new AtomicInteger(Feature.MIRRORS.level());
 
-    @Test
-    void recordsTheLineageTheFormerTenantsAndItsLimitsOnceTheLevelRises() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void recordsTheLineageTheFormerTenantsAndItsLimitsOnceTheLevelRises(boolean withoutUsers) {
         EmbeddedClusterOptions node = EmbeddedClusterOptions.ofNodes(1).withShards(1);
         try (EmbeddedCluster primary = EmbeddedCluster.start(node);
                 EmbeddedCluster standby = EmbeddedCluster.start(node)) {
             command(primary, 0, "keyspace create shop");
             command(primary, 0, "keyspace delete shop --yes");
             command(primary, 0, "keyspace create shop");
-            Thread process = new Thread(() -> runIn(standby).runAll(RunningMirror.sourceOf(primary)));
+            Thread process = new Thread(() -> runIn(standby, withoutUsers).runAll(RunningMirror.sourceOf(primary)));
             process.start();
             try {
                 EmbeddedCluster.await(
@@ -80,7 +82,7 @@ final class MirrorLevelIT {
         return KeyspaceRules.deleted(Shards.of(cluster.client()).users(PortClient.WAIT), "shop");
     }
 
-    private MirrorRun runIn(EmbeddedCluster standby) {
+    private MirrorRun runIn(EmbeddedCluster standby, boolean withoutUsers) {
         Shards shards = shardsAtLevel(standby);
         return new MirrorRun(
                 new TargetCluster(
@@ -91,7 +93,14 @@ final class MirrorLevelIT {
                         PortClient.WAIT,
                         NanoClock.system()),
                 new MirrorOptions(
-                        1, OWN_LIMITS, false, false, false, NanoClock.system(), InstantSource.system(), note -> {}),
+                        1,
+                        OWN_LIMITS,
+                        withoutUsers,
+                        false,
+                        false,
+                        NanoClock.system(),
+                        InstantSource.system(),
+                        note -> {}),
                 new ShardWorkers(List.of(shards), PortClient.WAIT));
     }
 
