@@ -192,15 +192,23 @@ public final class BootstrapCommand extends RingKvTask {
                 restored
                         ? "Restored and verified " + BackupReport.summarize(backup.manifest())
                         : "The backup was restored earlier; nothing was changed.");
-        List<String> missing = backup.manifest().closedMirrors();
-        if (missing.isEmpty() || allowsMissingMirrors) {
-            return 0;
-        }
         // Also in a repetition, because a job that retries a failure would otherwise report a success.
-        console.warn("The cluster lacks these mirrors: " + String.join(", ", missing)
-                + ". Copy them again with ringkv keyspace mirror. To accept that, repeat the command with"
-                + " --allow-missing-mirrors.");
-        return ExitCode.FAILURE.value();
+        List<String> missing = missingIn(backup);
+        missing.forEach(console::warn);
+        return missing.isEmpty() ? 0 : ExitCode.FAILURE.value();
+    }
+
+    /** Describes what has not returned as it was, or may not have. */
+    private List<String> missingIn(Backup backup) {
+        List<String> missing = new ArrayList<>();
+        backup.unknownEnd().ifPresent(missing::add);
+        List<String> mirrors = backup.manifest().closedMirrors();
+        if (!mirrors.isEmpty() && !allowsMissingMirrors) {
+            missing.add("The cluster lacks these mirrors: " + String.join(", ", mirrors)
+                    + ". Copy them again with ringkv keyspace mirror. To accept that, repeat the command with"
+                    + " --allow-missing-mirrors.");
+        }
+        return missing;
     }
 
     private BootstrapReply create(

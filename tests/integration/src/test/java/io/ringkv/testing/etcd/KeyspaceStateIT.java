@@ -4,6 +4,7 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static io.ringkv.testing.etcd.RunningMirror.describe;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
@@ -21,9 +22,11 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.Lineages;
 import io.ringkv.rpc.support.SavedKeyspaces;
 import io.ringkv.support.restore.Restore;
+import io.ringkv.testing.cluster.CommandOutput;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -216,6 +219,36 @@ final class KeyspaceStateIT {
             assertThat(describe(restored, "standby").getRevision()).isGreaterThan(1L << 40);
             write(restored, "standby", "txn { then { put { key: 'c' } } }");
         }
+    }
+
+    @Test
+    void theRestoreOfAClusterFailsIfItsBackupCannotTellWhetherAKeyspaceWasFenced() throws IOException {
+        Path old = directory.resolve("old");
+        command(cluster, 0, "backup create " + old);
+        rewriteAsRelease06(old.resolve("manifest"));
+        Backup backup = Backup.check(old, Progress.NONE);
+        try (EmbeddedCluster restored = EmbeddedCluster.startForRestore(
+                EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(1),
+                backup.manifest().id(),
+                backup.manifest().restoreRevision())) {
+            String managers = "--managers=" + restored.manager("m1").self().clientAddress();
+            for (String run : List.of("the restore", "a repetition")) {
+                assertThat(CommandOutput.of("cluster", "bootstrap", "--servers", 1, "--restore", old, managers)
+                                .exitsWith(1)
+                                .err())
+                        .as(run)
+                        .contains("unknown whether a keyspace was fenced");
+            }
+            assertThat(describe(restored, "fenced").getKeys()).isOne();
+        }
+    }
+
+    private static void rewriteAsRelease06(Path manifest) throws IOException {
+        String body = Files.readString(manifest)
+                .replace("ringkv-backup 5", "ringkv-backup 4")
+                .replaceAll("(?m)^(record|checksum) .*\n", "");
+        Files.writeString(
+                manifest, body + "checksum " + Hashing.sha256().hashString(body, StandardCharsets.UTF_8) + "\n");
     }
 
     @Test
