@@ -125,7 +125,7 @@ public final class Deletion {
      */
     public static List<DeletionRecord> list(RingKvClient client, Bytes prefix, Duration ageMax, Duration timeout) {
         DeletionWindow none = none(client, prefix, timeout);
-        requireRecords(none.calls(), timeout);
+        requireRecords(levelOf(none.calls(), timeout));
         DeletionSteps steps = await(DeletionSteps.read(
                 none.calls(), DeletionSteps.query(none.span(), 0).setKeyspaces(prefix.isEmpty()), timeout));
         Set<String> recent = steps.distinct().stream()
@@ -180,8 +180,7 @@ public final class Deletion {
         return await(calls.withMap(timeout, Calls::done)).activeLevel();
     }
 
-    private static void requireRecords(Calls calls, Duration timeout) {
-        int level = levelOf(calls, timeout);
+    private static void requireRecords(int level) {
         if (!Feature.DELETION_RECORDS.isActive(level)) {
             throw Feature.DELETION_RECORDS
                     .refusal(level, "Recording deletions")
@@ -239,7 +238,7 @@ public final class Deletion {
         int level = levelOf(calls, timeout);
         Undeletion run = new Undeletion(calls, timeout, UndoGuard.at(level), ageMax, dryRun, outcomes);
         if (id != 0) {
-            requireRecords(calls, timeout);
+            requireRecords(level);
             DeletionSteps steps = steps(DeletionSteps.query(ALL_KEYS, id).setKeyspaces(true));
             if (steps.shards().stream().anyMatch(shard -> shard.result().getHasHiddenSteps())) {
                 throw new RingKvException(
@@ -250,7 +249,7 @@ public final class Deletion {
                     .filter(step -> !step.getKeyspace().isEmpty())
                     .findFirst()
                     .ifPresentOrElse(
-                            step -> undoInKeyspace(step, ageMax, dryRun, outcomes), () -> undoSteps(steps, run));
+                            step -> undoInKeyspace(step, level, ageMax, dryRun, outcomes), () -> undoSteps(steps, run));
             return;
         }
         window.undo(run);
@@ -288,12 +287,12 @@ public final class Deletion {
     }
 
     private void undoInKeyspace(
-            DeletionStep step, Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
+            DeletionStep step, int level, Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
         if (step.getAgeMillis() > TimeUnit.MILLISECONDS.convert(ageMax)) {
             return;
         }
         KeyspaceUndeletion run = new KeyspaceUndeletion(calls, timeout, step, dryRun, outcomes);
-        if (!DeletionSteps.isKept(step) || !run.restore(levelOf(calls, timeout))) {
+        if (!DeletionSteps.isKept(step) || !run.restore(level)) {
             long missing = Math.max(0, step.getKeys() - run.seenKeys());
             RingKvException.Builder gone = RingKvException.builder(ErrorCode.HISTORY_GONE)
                     .sentence((missing > 0

@@ -153,8 +153,8 @@ public final class KeyspaceCommands {
             if (hasLimits) {
                 keyspace.calls().setLimits(found.getId(), limits.limits()).get();
             }
-            for (KeyspaceAlarm alarm : found.getAlarmsList()) {
-                if (liftsFence && KeyspaceMirrors.tagOf(alarm) != 0) {
+            if (liftsFence) {
+                for (KeyspaceAlarm alarm : KeyspaceMirrors.fencesAmong(found.getAlarmsList())) {
                     keyspace.calls()
                             .administer(
                                     found.getId(), KeyspaceAdminOp.newBuilder().setDisarm(alarm))

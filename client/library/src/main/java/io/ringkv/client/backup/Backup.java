@@ -8,8 +8,8 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
-import io.ringkv.rpc.support.SavedKeyspaces;
 import io.ringkv.rpc.support.Secrets;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -124,7 +124,8 @@ public final class Backup {
     /** The fences that a keyspace which took writes in this state has got since, as far as its archive knows. */
     List<KeyspaceAlarm> laterFences(Manifest.Keyspace file) {
         return file.saved().hasMirror()
-                        || !SavedKeyspaces.fencesOf(file.saved()).isEmpty()
+                        || !KeyspaceMirrors.fencesAmong(file.saved().getAlarmsList())
+                                .isEmpty()
                 ? List.of()
                 : content.lastFences(file.name());
     }

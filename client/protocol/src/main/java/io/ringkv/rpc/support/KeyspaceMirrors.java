@@ -1,6 +1,5 @@
 package io.ringkv.rpc.support;
 
-import java.util.List;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
@@ -10,6 +9,7 @@ import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecordOrBuilder;
 import io.ringkv.rpc.MirrorStep;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -54,6 +54,10 @@ public final class KeyspaceMirrors {
 
     public static int attemptOf(long fence) {
         return (int) fence & ((1 << ATTEMPT_BITS) - 1);
+    }
+
+    public static List<KeyspaceAlarm> fencesAmong(List<KeyspaceAlarm> alarms) {
+        return alarms.stream().filter(alarm -> tagOf(alarm) != 0).toList();
     }
 
     public static boolean isFenced(KeyspaceRecordOrBuilder keyspace) {

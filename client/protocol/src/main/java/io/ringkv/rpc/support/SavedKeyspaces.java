@@ -82,12 +82,6 @@ public final class SavedKeyspaces {
         return returning.build();
     }
 
-    public static List<KeyspaceAlarm> fencesOf(SavedKeyspace saved) {
-        return saved.getAlarmsList().stream()
-                .filter(alarm -> KeyspaceMirrors.tagOf(alarm) != 0)
-                .toList();
-    }
-
     /**
      * The fences that count for a keyspace which took writes, once a later record is known. If it has become a mirror,
      * it has lost its fence, but its source has taken over from it. That source's epoch has the tag of the fence.
@@ -96,7 +90,7 @@ public final class SavedKeyspaces {
      */
     public static List<KeyspaceAlarm> fencesAfter(List<KeyspaceAlarm> before, SavedKeyspace later) {
         if (!later.hasMirror()) {
-            return fencesOf(later);
+            return KeyspaceMirrors.fencesAmong(later.getAlarmsList());
         }
         int tag = (int) Math.max(1, later.getLineage().getEpoch() % KeyspaceMirrors.TAG_LIMIT);
         return before.isEmpty()

@@ -31,13 +31,13 @@ import io.ringkv.client.ClusterAdmin;
 import io.ringkv.client.Credentials;
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.keyspace.KeyspaceReads;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
-import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.etcd.AddedUser;
@@ -296,8 +296,8 @@ final class AuthMethods {
                         false,
                         (users, header) -> Map.entry(decision.apply(users).build(), header))
                 .thenCompose(decided -> call.reads()
-                        .read(KeyspaceReadOp.newBuilder().setDescribe(true))
-                        .thenAccept(page -> KeyspaceMirrors.requireOwnUsers(page.getKeyspaces(0)))
+                        .describe()
+                        .thenAccept(KeyspaceMirrors::requireOwnUsers)
                         .thenCompose(isSource -> propose(call, decided.getKey()))
                         .thenApply(enforced -> AuthEnableResponse.newBuilder()
                                 .setHeader(decided.getValue())
@@ -305,6 +305,7 @@ final class AuthMethods {
     }
 
     private static CompletableFuture<?> propose(EtcdCall call, AccessChange change) {
+        KeyspaceReads atOnce = read -> call.keyspace().read(read, RemoteKeyspace.TIMEOUT);
         return call.atManagers(() -> managers(call)
                         .change(
                                 ChangeRequest.newBuilder()
@@ -325,9 +326,7 @@ final class AuthMethods {
                                                                 .name()),
                                 loop(call)))
                 // The change is made, so from here on nothing waits for admission, and no refusal may be reported.
-                .thenCompose(reply -> KeyspaceMirrors.confirmUsers(call.keyspace()
-                        .read(KeyspaceReadOp.newBuilder().setDescribe(true), RemoteKeyspace.TIMEOUT)
-                        .thenApply(page -> page.getKeyspaces(0))))
+                .thenCompose(reply -> KeyspaceMirrors.confirmUsers(atOnce.describe()))
                 .thenCompose(confirmed -> rules(call)
                         .thenCompose(rules -> enforced(call, rules))
                         .exceptionally(failure -> AccessRules.getDefaultInstance()));

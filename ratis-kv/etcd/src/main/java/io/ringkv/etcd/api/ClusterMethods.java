@@ -123,9 +123,7 @@ public final class ClusterMethods {
 
     /** Fails unless the keyspace is open. */
     private static CompletableFuture<KeyspaceRecord> describe(KeyspaceReads reads) {
-        return reads.read(KeyspaceReadOp.newBuilder())
-                .thenCompose(isOpen -> reads.read(KeyspaceReadOp.newBuilder().setDescribe(true)))
-                .thenApply(page -> page.getKeyspaces(0));
+        return reads.read(KeyspaceReadOp.newBuilder()).thenCompose(isOpen -> reads.describe());
     }
 
     /** Without a leader, the record is that of any replica, or has no fields. */

@@ -2,7 +2,6 @@ package io.ringkv.etcd.api;
 
 import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.rpc.KeyspaceAdminOp;
-import io.ringkv.rpc.KeyspaceReadOp;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
@@ -24,11 +23,10 @@ final class RevisionPin {
     /** Pins a revision once it is known, unless the call ends soon. */
     static void keepLater(EtcdCall call, Supplier<OptionalLong> revision) {
         var unused = call.pause(UNPINNED_MILLIS)
-                .thenCompose(
-                        over -> call.reads().read(KeyspaceReadOp.newBuilder().setDescribe(true)))
-                .whenComplete((page, failure) -> {
+                .thenCompose(over -> call.reads().describe())
+                .whenComplete((keyspace, failure) -> {
                     if (failure == null && revision.get().isPresent()) {
-                        keep(call, page.getKeyspaces(0).getId(), revision.get().getAsLong(), () -> true);
+                        keep(call, keyspace.getId(), revision.get().getAsLong(), () -> true);
                     } else if (!call.hasEnded()) {
                         keepLater(call, revision);
                     }

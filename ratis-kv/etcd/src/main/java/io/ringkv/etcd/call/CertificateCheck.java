@@ -7,7 +7,6 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.keyspace.KeyspaceReads;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.DeletedKeyspace;
-import io.ringkv.rpc.KeyspaceReadOp;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.ArrayDeque;
@@ -83,8 +82,7 @@ final class CertificateCheck {
 
     /** Fails if the certificate is refused, and with UNAVAILABLE if it may be accepted soon. */
     CompletableFuture<Void> verify(KeyspaceReads reads) {
-        return reads.read(KeyspaceReadOp.newBuilder().setDescribe(true))
-                .thenAccept(page -> require(page.getKeyspaces(0)));
+        return reads.describe().thenAccept(this::require);
     }
 
     private void require(KeyspaceRecord keyspace) {
