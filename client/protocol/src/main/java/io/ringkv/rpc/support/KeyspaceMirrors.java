@@ -9,6 +9,7 @@ import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecordOrBuilder;
 import io.ringkv.rpc.MirrorStep;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -53,6 +54,10 @@ public final class KeyspaceMirrors {
 
     public static int attemptOf(long fence) {
         return (int) fence & ((1 << ATTEMPT_BITS) - 1);
+    }
+
+    public static List<KeyspaceAlarm> fencesAmong(List<KeyspaceAlarm> alarms) {
+        return alarms.stream().filter(alarm -> tagOf(alarm) != 0).toList();
     }
 
     public static boolean isFenced(KeyspaceRecordOrBuilder keyspace) {
@@ -102,6 +107,13 @@ public final class KeyspaceMirrors {
 
     public static KeyspaceAlarm alarmOf(long fence) {
         return KeyspaceAlarm.newBuilder().setMember(fence).setCorrupt(true).build();
+    }
+
+    /** The alarms with this member and type, whoever has raised them. */
+    public static List<KeyspaceAlarm> matching(List<KeyspaceAlarm> alarms, KeyspaceAlarm wanted) {
+        return alarms.stream()
+                .filter(each -> each.getMember() == wanted.getMember() && each.getCorrupt() == wanted.getCorrupt())
+                .toList();
     }
 
     /** The state to show to operators, which is MIRROR or FENCED for such an open keyspace. */
