@@ -18,6 +18,7 @@ import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -103,6 +104,7 @@ final class UserSync {
      *
      * @param id of the mirror's keyspace
      * @param verified the source that continues it
+     * @param isExact false for a process that keeps following, which may lag and gives way to a promotion
      * @return the users of the source
      */
     AccessRules follow(long id, Head verified, boolean isExact) {
@@ -125,7 +127,8 @@ final class UserSync {
         if (areTrusted(wanted, requireMirror(id, verified))) {
             installed = null;
             long ticket = tickets.next();
-            wanted = tickets.hold(ticket, () -> installLatest(id, verified, present, ticket));
+            Supplier<AccessRules> install = () -> installLatest(id, verified, present, ticket);
+            wanted = isExact ? tickets.hold(ticket, install) : tickets.holdOnce(ticket, install);
         }
         isExposed = false;
         return wanted;

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * {@linkplain #read read} for a later one. Its sender sets a ticket before the check, and the reader ends that ticket.
  */
 final class UserTickets {
-    /** The following process and a promotion may end each other's tickets while both install the same users. */
+    /** A following process may end the ticket of a promotion a few times before it pauses. */
     private static final int TRIES_MAX = 5;
 
     private final MirrorTarget target;
@@ -59,16 +59,24 @@ final class UserTickets {
     /** Sets a ticket, and then runs a step that checks the mirror's record and makes a change with that ticket. */
     <T> T hold(long ticket, Supplier<T> step) {
         for (int tries = 1; ; tries++) {
-            if (ticket != 0) {
-                target.users.setTicket(target.name(), ticket);
-            }
             try {
-                return step.get();
+                return holdOnce(ticket, step);
             } catch (RingKvException e) {
                 if (e.code() != ErrorCode.CONDITION_FAILED || tries == TRIES_MAX) {
                     throw e;
                 }
             }
         }
+    }
+
+    /**
+     * Like {@link #hold}, but gives way to a process that ends the ticket. If both sides tried again at once, each
+     * would keep ending the other's ticket.
+     */
+    <T> T holdOnce(long ticket, Supplier<T> step) {
+        if (ticket != 0) {
+            target.users.setTicket(target.name(), ticket);
+        }
+        return step.get();
     }
 }
