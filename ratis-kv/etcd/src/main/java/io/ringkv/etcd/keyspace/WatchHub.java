@@ -63,8 +63,7 @@ public final class WatchHub {
     private final Set<Runnable> listeners = new LinkedHashSet<>();
 
     // Each subscriber is in exactly one of these sets: it follows the shared poll, waits for its turn to read the
-    // history,
-    // is reading it, or could not take its changes and waits for a retry.
+    // history, is reading it, or could not take its changes and waits for a retry.
     private final Set<Subscriber> synced = new LinkedHashSet<>();
     private final Set<Subscriber> unsynced = new LinkedHashSet<>();
     private final Set<Subscriber> catchingUp = new HashSet<>();

@@ -275,8 +275,7 @@ public record RatisSettings(
         all.put(RaftServerConfigKeys.Log.SEGMENT_CACHE_NUM_MAX_KEY, "2");
         all.put(RaftServerConfigKeys.Log.SEGMENT_CACHE_SIZE_MAX_KEY, bytes(segmentCacheBytes));
         // A log grows in steps of this, and the fsync after each step also writes metadata. With puts of 1 KiB, fewer
-        // than
-        // 1 % of them should meet one. The default makes every replica 4 MB large.
+        // than 1 % of them should meet one. The default makes every replica 4 MB large.
         all.put(RaftServerConfigKeys.Log.PREALLOCATED_SIZE_KEY, bytes(256 * 1024));
         all.put(RaftServerConfigKeys.Log.QUEUE_ELEMENT_LIMIT_KEY, "4096");
         all.put(RaftServerConfigKeys.Log.QUEUE_BYTE_LIMIT_KEY, bytes(PENDING_BYTE_LIMIT));

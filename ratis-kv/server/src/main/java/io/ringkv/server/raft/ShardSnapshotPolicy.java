@@ -93,8 +93,7 @@ record ShardSnapshotPolicy(SnapshotPolicy forLog, EngineSettings settings) {
             return store.replacedBytes() > 0;
         }
         // In a small shard, one step of a merge replaces an eighth of the data. Each snapshot adds a run, whose merge
-        // would make the next one
-        // due at once, so a small gain waits.
+        // would make the next one due at once, so a small gain waits.
         return store.replacedBytes() > store.dataBytes() / 8
                 && (store.replacedBytes() > Math.min(store.dataBytes(), settings.tableBytesMax())
                         || log.millis() >= SnapshotPolicy.INTERVAL_MILLIS_MIN);

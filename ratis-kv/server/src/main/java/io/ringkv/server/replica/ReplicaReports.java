@@ -55,10 +55,8 @@ public final class ReplicaReports {
             report.setLifeCycle("ABSENT").setFailure(entry.reason());
         } else {
             // These values change concurrently, so the order matters: the applied fence, then the staged server, then
-            // the
-            // voters. A server that is no longer staged then appears among the voters if it became one, and no server
-            // is
-            // staged under an older fence once the reported fence has been applied.
+            // the voters. A server that is no longer staged then appears among the voters if it became one, and no
+            // server is staged under an older fence once the reported fence has been applied.
             addState(report, replica);
             addDivision(report, replica);
         }
