@@ -4,6 +4,7 @@ import static io.ringkv.raft.node.RaftNodes.await;
 import static io.ringkv.raft.node.RaftNodes.bytes;
 import static io.ringkv.raft.node.RaftNodes.get;
 import static io.ringkv.raft.workaround.RatisInternals.field;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -178,8 +179,8 @@ class LogCacheIT {
         var lock = (ReentrantReadWriteLock) field(RaftLogBase.class, "lock").get(log);
         var eviction =
                 (AwaitToRun) field(SegmentedRaftLog.class, "cacheEviction").get(log);
-        var thread =
-                (Thread) ((AtomicReference<?>) field(AwaitToRun.class, "daemon").get(eviction)).get();
+        var thread = (Thread) requireNonNull(
+                ((AtomicReference<?>) field(AwaitToRun.class, "daemon").get(eviction)).get());
 
         try (AutoCloseableLock asInClose = log.writeLock()) {
             // Reading the entries back fills the cache beyond its limit.
