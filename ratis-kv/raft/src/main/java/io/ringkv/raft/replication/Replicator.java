@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -37,14 +38,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The public methods may be called on any thread; all state is confined to one event loop.
  */
 public final class Replicator implements AutoCloseable {
-    /** How often a group with unsent entries looks for slow followers. */
-    private static final long CHECK_MILLIS = 20;
+    /** At this interval, all followers get the entries and the commit index that they lack. */
+    private static final long CATCH_UP_MILLIS = 100;
 
-    /** At every fifth check, all followers get the entries and the commit index that they lack. */
-    private static final int CHECKS_PER_CATCH_UP = 5;
-
-    /** A follower is slow if it has not acknowledged an entry after this time per group, or until the next catch-up. */
-    private static final long SLOW_MILLIS_PER_GROUP = 5;
+    /** A follower that has got a request within this time learns the commit index with the next catch-up. */
+    private static final long CATCH_UP_QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /** A follower or a connection that makes no progress for so long is given up. Also the wait before reconnecting. */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -68,16 +66,21 @@ public final class Replicator implements AutoCloseable {
     private final Map<Long, PeerStream> streams = new ConcurrentHashMap<>();
     private final Map<Key, StreamedFollower> followers = new ConcurrentHashMap<>();
     private final Map<LeaderState, StreamedGroup> groups = new ConcurrentHashMap<>();
+
+    /** Those whose latest entries a majority may not have acknowledged yet. */
+    private final Set<StreamedGroup> awaited = new HashSet<>();
+
     private final Set<LogAppender> appenders =
             Collections.newSetFromMap(new MapMaker().weakKeys().makeMap());
     private final Context.CancellableContext ratisCalls = Context.ROOT.withCancellation();
     private final List<Future<?>> timers = new ArrayList<>();
     private final AtomicLong fallbacks = new AtomicLong();
+    private final AtomicLong hedges = new AtomicLong();
     private volatile @Nullable Network network;
     private volatile LongUnaryOperator uptimeMillis = member -> Warmth.UNKNOWN_MILLIS;
     private long lastSequence;
     private boolean catchUpScheduled;
-    private int checks;
+    private boolean checkScheduled;
 
     /** @param electionTimeoutMillis the shortest election timeout; a follower gets a request within half of it */
     public Replicator(long electionTimeoutMillis) {
@@ -159,6 +162,11 @@ public final class Replicator implements AutoCloseable {
         return fallbacks.get();
     }
 
+    /** How often entries went to further followers, because one was slow to acknowledge them. */
+    public long hedges() {
+        return hedges.get();
+    }
+
     /** Runs a task on the loop, unless the replicator is not running. */
     private void execute(Runnable task) {
         Network running = network;
@@ -228,8 +236,7 @@ public final class Replicator implements AutoCloseable {
         }
         StreamedGroup group = groups.computeIfAbsent(
                 appender.getLeaderState(),
-                first ->
-                        new StreamedGroup(appender.getServer(), this::execute, this::scheduleCatchUp, this::coldAmong));
+                first -> new StreamedGroup(appender.getServer(), this::execute, this::onSent, this::coldAmong));
         long now = System.nanoTime();
         StreamedFollower follower = new StreamedFollower(
                 appender, stream, ++lastSequence, now, group::announcedCommit, reason -> fallBack(appender, reason));
@@ -273,23 +280,51 @@ public final class Replicator implements AutoCloseable {
         }
     }
 
+    private void onSent(StreamedGroup group) {
+        scheduleCatchUp();
+        awaited.add(group);
+        scheduleCheck(Math.min(group.slowNanos(), TimeUnit.MILLISECONDS.toNanos(CATCH_UP_MILLIS)));
+    }
+
+    /** One task serves all groups and entries, because nearly all entries are acknowledged in time. */
+    private void scheduleCheck(long delayNanos) {
+        Network running = network;
+        if (running != null && !checkScheduled) {
+            checkScheduled = true;
+            var unused = running.loop().schedule(this::bypassSlowFollowers, delayNanos, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void bypassSlowFollowers() {
+        checkScheduled = false;
+        long now = System.nanoTime();
+        long earliestNanos = Long.MAX_VALUE;
+        for (StreamedGroup group : List.copyOf(awaited)) {
+            long delayNanos = group.bypassSlowFollowers(now, hedges::incrementAndGet);
+            if (delayNanos == 0) {
+                awaited.remove(group);
+            } else {
+                earliestNanos = Math.min(earliestNanos, delayNanos);
+            }
+        }
+        if (earliestNanos != Long.MAX_VALUE) {
+            scheduleCheck(earliestNanos);
+        }
+    }
+
     private void scheduleCatchUp() {
         Network running = network;
         if (running != null && !catchUpScheduled) {
             catchUpScheduled = true;
-            var unused = running.loop().schedule(this::catchUp, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+            var unused = running.loop().schedule(this::catchUp, CATCH_UP_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
     private void catchUp() {
         catchUpScheduled = false;
-        checks = (checks + 1) % CHECKS_PER_CATCH_UP;
-        long slowMillis = Math.max(
-                CHECK_MILLIS, Math.min(CHECKS_PER_CATCH_UP * CHECK_MILLIS, SLOW_MILLIS_PER_GROUP * groups.size()));
         long now = System.nanoTime();
         for (StreamedGroup group : groups.values()) {
-            boolean slow = group.demoteSlowFollowers(TimeUnit.MILLISECONDS.toNanos(slowMillis), now);
-            if ((checks != 0 && !slow) || group.catchUp(TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS), now)) {
+            if (group.catchUp(CATCH_UP_QUIET_NANOS, now)) {
                 scheduleCatchUp();
             }
         }

@@ -45,6 +45,7 @@ final class StreamedFollower implements PeerStream.Follower {
     final SwitchingAppender appender;
     final PeerStream stream;
     final long sequence;
+    final AckTime ackTime = new AckTime();
 
     /** Set before other threads can see this object. */
     long joinedNanos;
@@ -179,7 +180,9 @@ final class StreamedFollower implements PeerStream.Follower {
         answeredNanos = now;
         info.updateLastRpcResponseTime();
         while (!unacknowledged.isEmpty() && unacknowledged.getFirst().lastIndex() <= match) {
-            stream.countUnacknowledged(-unacknowledged.removeFirst().bytes());
+            Request request = unacknowledged.removeFirst();
+            stream.countUnacknowledged(-request.bytes());
+            ackTime.acknowledgedAfter(now - request.sentNanos());
         }
         if (info.updateMatchIndex(match)) {
             appender.getLeaderState().onFollowerSuccessAppendEntries(info);

@@ -9,8 +9,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 
@@ -29,7 +29,7 @@ final class StreamedGroup {
     private static final long ORDER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final Executor loop;
-    private final Runnable scheduleCatchUp;
+    private final Consumer<StreamedGroup> onSent;
     private final RaftServer.Division division;
     private final Function<Collection<Long>, Set<Long>> coldAmong;
 
@@ -44,14 +44,15 @@ final class StreamedGroup {
     private long announcedCommit;
     private long orderedNanos = System.nanoTime();
 
+    /** @param onSent is told when a majority has got new entries, which the other followers may still lack */
     StreamedGroup(
             RaftServer.Division division,
             Executor loop,
-            Runnable scheduleCatchUp,
+            Consumer<StreamedGroup> onSent,
             Function<Collection<Long>, Set<Long>> coldAmong) {
         long self = RaftIds.member(division.getId());
         this.loop = loop;
-        this.scheduleCatchUp = scheduleCatchUp;
+        this.onSent = onSent;
         this.division = division;
         this.coldAmong = coldAmong;
         this.usualOrder = Comparator.comparing(follower -> follower.stream.peer - self, Long::compareUnsigned);
@@ -105,7 +106,7 @@ final class StreamedGroup {
                 missing--;
             }
         }
-        scheduleCatchUp.run();
+        onSent.accept(this);
     }
 
     private int followersForMajority() {
@@ -122,6 +123,10 @@ final class StreamedGroup {
      * @return whether another call is needed
      */
     boolean catchUp(long quietNanos, long now) {
+        if (now - orderedNanos > ORDER_NANOS) {
+            orderedNanos = now;
+            restoreOrder();
+        }
         long end = logEnd();
         announcedCommit = division.getRaftLog().getLastCommittedIndex();
         boolean behind = false;
@@ -137,18 +142,39 @@ final class StreamedGroup {
         return behind;
     }
 
-    /** Moves followers that have not acknowledged an entry in this time to the end. Returns whether there are any. */
-    boolean demoteSlowFollowers(long slowNanos, long now) {
-        if (now - orderedNanos > ORDER_NANOS) {
-            orderedNanos = now;
-            restoreOrder();
+    /** A follower is slow if it has not acknowledged an entry after this time, which the fastest one rarely needs. */
+    long slowNanos() {
+        long nanos = Long.MAX_VALUE;
+        for (StreamedFollower follower : followers) {
+            nanos = Math.min(nanos, follower.ackTime.lateAfterNanos());
         }
-        Predicate<StreamedFollower> slow = follower -> follower.ackWaitNanos(now) > slowNanos;
-        boolean anySlow = followers.stream().anyMatch(slow);
-        if (anySlow) {
-            orderedNanos = now;
-            followers.sort(Comparator.comparing(slow::test));
+        return nanos;
+    }
+
+    /**
+     * If a follower that the majority needs is slow, sends the entries to all others, and moves it to the end.
+     *
+     * @param onBypass runs if that has happened
+     * @return the nanoseconds after which to call again; 0 if no call is needed before the next entry
+     */
+    long bypassSlowFollowers(long now, Runnable onBypass) {
+        int needed = followersForMajority();
+        if (needed >= followers.size()) {
+            return 0;
         }
-        return anySlow;
+        long waited = 0;
+        for (int i = 0; i < needed; i++) {
+            waited = Math.max(waited, followers.get(i).ackWaitNanos(now));
+        }
+        long slowNanos = slowNanos();
+        if (waited < slowNanos) {
+            return waited == 0 ? 0 : slowNanos - waited;
+        }
+        onBypass.run();
+        orderedNanos = now;
+        followers.sort(Comparator.comparing(follower -> follower.ackWaitNanos(now) >= slowNanos));
+        long end = logEnd();
+        followers.forEach(follower -> follower.attempt(() -> follower.sendEntries(end, now)));
+        return 0;
     }
 }

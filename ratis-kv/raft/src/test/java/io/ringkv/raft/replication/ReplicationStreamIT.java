@@ -152,6 +152,26 @@ class ReplicationStreamIT {
         awaitEverywhere(3, ListMachine.of(leader).values());
     }
 
+    /** Without the hedge, the other follower would get the entry only with its next batch. */
+    @Test
+    void hedgesWhenTheFollowerOfTheMajorityDoesNotAcknowledge() throws IOException {
+        RaftDivision leader = streamingLeader(3);
+        long hedges = replicator(leader).hedges();
+        CountDownLatch hanging = new CountDownLatch(1);
+        followersOf(leader).forEach(follower -> ListMachine.of(nodes.division(follower, group)).hanging = hanging);
+
+        CompletableFuture<Object> write = leader.propose(bytes("a"));
+        try {
+            await("the hedge", () -> replicator(leader).hedges() > hedges);
+            assertThat(write).isNotDone();
+        } finally {
+            hanging.countDown();
+        }
+
+        get(write);
+        awaitEverywhere(3, List.of("a"));
+    }
+
     @Test
     void sendsLargeEntriesOnTheRaftPortAndReturns() throws IOException {
         RaftDivision leader = streamingLeader(3);

@@ -41,6 +41,10 @@ public final class ReplicaMetrics {
         FunctionCounter.builder("ringkv_replication_fallbacks_total", node.replicator(), Replicator::fallbacks)
                 .description("Times that a follower left a replication stream for the Raft port")
                 .register(registry);
+        var unusedHedges = FunctionCounter.builder(
+                        "ringkv_replication_hedges_total", node.replicator(), Replicator::hedges)
+                .description("Times that entries went to further followers, because one was slow to acknowledge them")
+                .register(registry);
         var unused = FunctionCounter.builder("ringkv_snapshot_sent_bytes_total", node, RaftNode::snapshotBytesSent)
                 .description("Snapshot bytes sent to replicas that are catching up")
                 .register(registry);
