@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Builds the image, and runs containers and the chart's pods from it. */
 @Tag("system")
+@Tag("exclusive")
 @EnabledOnOs(OS.LINUX)
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class ImageIT {
