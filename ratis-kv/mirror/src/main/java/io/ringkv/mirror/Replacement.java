@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.common.Feature;
 import io.ringkv.mirror.plan.Head;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -89,10 +88,9 @@ final class Replacement {
         return now;
     }
 
-    /** A server that is down or cut off from the managers still has the former users, so the shard must refuse it. */
     private void shutOutFormerUsers(long id) {
         long version = Waits.result(target.users.read(target.name())).getVersion();
-        Waits.result(target.calls.administer(id, KeyspaceAdminOp.newBuilder().setAccessVersion(version)));
+        Waits.result(target.calls.requireAccessVersion(id, version));
     }
 
     private MirrorStep.Builder step() {

@@ -203,6 +203,14 @@ public final class KeyspaceCalls {
                 KeyspaceAdminOp.Create.newBuilder().setFormerId(former.getId()).setLimits(limits), random);
     }
 
+    /**
+     * Makes the shard refuse servers whose access rules are older than this version. A server that is down, or cut off
+     * from the managers, would otherwise keep admitting the former users.
+     */
+    public CompletableFuture<Reply> requireAccessVersion(long id, long version) {
+        return administer(id, KeyspaceAdminOp.newBuilder().setAccessVersion(version));
+    }
+
     /** Sets the limits that are not 0. */
     public CompletableFuture<Reply> setLimits(long id, KeyspaceLimits limits) {
         return administer(id, KeyspaceAdminOp.newBuilder().setSetLimits(limits));

@@ -10,7 +10,6 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DeletedKeyspace;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.KeyspaceLineage;
@@ -99,11 +98,10 @@ public final class KeyspaceLives {
                         .thenCompose(load -> shutOutEarlierRules(load.getId(), reply.getAccessVersion())));
     }
 
-    /** A server that is cut off from the managers still has the former users, so the shard must refuse it. */
     private CompletableFuture<?> shutOutEarlierRules(long id, long version) {
         return id == 0
                 ? CompletableFuture.allOf()
-                : keyspace.administer(id, KeyspaceAdminOp.newBuilder().setAccessVersion(version))
+                : keyspace.requireAccessVersion(id, version)
                         .thenRun(() -> {})
                         // If the name has a new keyspace, the client that created it has already taken this step.
                         .exceptionallyCompose(failure -> Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)

@@ -61,7 +61,7 @@ public final class KeyspaceMirrors {
     }
 
     public static boolean isFenced(KeyspaceRecordOrBuilder keyspace) {
-        return keyspace.getAlarmsList().stream().anyMatch(alarm -> tagOf(alarm) != 0);
+        return !fencesAmong(keyspace.getAlarmsList()).isEmpty();
     }
 
     /** Whether a keyspace has a fence whose mirror may be open. */

@@ -13,7 +13,6 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.DeletedKeyspace;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.support.KeyspaceRules;
@@ -204,13 +203,11 @@ public final class UserCopy {
         };
     }
 
-    /** A server that is down or cut off does not know of the protection, so the shard must refuse it. */
     private void enforceProtection() {
         if (Feature.KEYSPACE_LIVES.isActive(shards.map().activeLevel())) {
-            Waits.result(target.administer(
+            Waits.result(target.requireAccessVersion(
                     Waits.result(target.describe()).getId(),
-                    KeyspaceAdminOp.newBuilder()
-                            .setAccessVersion(cluster.read(keyspace).getVersion())));
+                    cluster.read(keyspace).getVersion()));
         } else {
             cluster.awaitServers();
         }

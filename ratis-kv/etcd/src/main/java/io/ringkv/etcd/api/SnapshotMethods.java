@@ -125,8 +125,7 @@ public final class SnapshotMethods implements AutoCloseable {
             try {
                 first = read(KeyspaceReadOp.newBuilder().setRevision(wanted));
                 long revision = wanted == 0 ? first.getRevision() : wanted;
-                KeyspaceRecord keyspace =
-                        read(KeyspaceReadOp.newBuilder().setDescribe(true)).getKeyspaces(0);
+                KeyspaceRecord keyspace = await(onLoop(() -> call.reads().describe()));
                 long sortBytes = keyspace.getDataBytes()
                         + keyspace.getHistoryBytes()
                         + keyspace.getKeys() * SortedSpool.RECORD_BYTES;
