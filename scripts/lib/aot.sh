@@ -15,6 +15,7 @@ aot_cache() { # distribution, yes or later to make a cache that is missing or ou
     CLASS_DATA=(-Xlog:disable '-Xlog:all=warning,cds*=off,aot*=off:stderr' "-XX:AOTCache=$archive")
     # Mapped at another address, the whole cache would be copied into private memory.
     CLASS_DATA+=(-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
+    ! jit_is_paced || add_options trained-jit
   fi
 }
 

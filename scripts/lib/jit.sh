@@ -14,11 +14,13 @@ jit_options() { # command; adds to `options`
   esac
 }
 
+jit_is_paced() { [[ " ${options[*]} " == *' -XX:Tier3DelayOn=0 '* ]]; }
+
 # Lets requests go before the C2 compiler of the JVM that this process is about to become. The JVM's own option would slow C1
 # too. With a lower priority, the compiler of a saturated node would not finish within minutes.
 lower_c2_priority() {
   local attempt task name
-  [[ " ${options[*]} " == *' -XX:Tier3DelayOn=0 '* ]] || return 0
+  jit_is_paced || return 0
   (
     for ((attempt = 0; attempt < 25; attempt++)); do
       sleep 0.2 && [ -d "/proc/$$" ] || exit 0

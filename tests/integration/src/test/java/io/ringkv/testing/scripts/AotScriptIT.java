@@ -67,6 +67,17 @@ final class AotScriptIT {
     }
 
     @Test
+    void theCompilersQueuesAreKeptShortOnlyWithTheCacheAndThePacing() throws Exception {
+        String option = "-XX:TieredCompileTaskTimeout=";
+        assertThat(run("archive", "node")).doesNotContain(option);
+        assertThat(run("make", "node")).contains(option);
+
+        machine = machine.variable("RINGKV_JIT", "default");
+
+        assertThat(run("keep", "node")).contains(CACHE).doesNotContain(option);
+    }
+
+    @Test
     void aDamagedCacheIsNotUsedAndIsTrainedAgain() throws Exception {
         String options = run("make", "node");
         Files.writeString(Path.of(options.replaceAll("(?s).*" + CACHE + "(\\S+).*", "$1")), "cachx\n");
