@@ -183,7 +183,8 @@ final class HeartbeatSender {
 
     private void seek() {
         List<HostPort> sources = locator.sources();
-        if (locator.knowsManagers() && asked == 0) {
+        // A single node has nobody else to ask.
+        if (locator.knowsManagers() && (asked == 0 || sources.isEmpty())) {
             enter(Phase.JOINING);
         } else if (sources.isEmpty()) {
             reportWait();

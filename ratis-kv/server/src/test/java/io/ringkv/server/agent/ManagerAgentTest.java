@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.support.rpc.ChannelCache;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests the agent against fake managers, over real connections. */
@@ -186,6 +189,20 @@ class ManagerAgentTest extends AgentWithManagers {
 
         int reports = manager.heartbeats.size();
         Await.until("reports again", () -> manager.heartbeats.size() > reports);
+    }
+
+    @Test
+    void aSingleNodeKeepsCallingItsOwnManager() {
+        FakeManager manager = manager(1);
+        ManagerRecord own = new ManagerRecord(manager.record().id(), "m1", "127.0.0.1:7", manager.address(), "127.0.0.1:1");
+        manager.refuse(ErrorCode.UNAVAILABLE);
+        agent(CLUSTER).start();
+        maps.publish(new ShardMap(CLUSTER, 1, 3, List.of(), List.of(), List.of(own)));
+
+        Await.until("calls at the longest backoff", () -> manager.registrations.size() > 12);
+        manager.refuse(null);
+
+        Await.until("reports", () -> !manager.heartbeats.isEmpty());
     }
 
     @Test
