@@ -11,6 +11,7 @@ import io.ringkv.mirror.Follower.Status;
 import io.ringkv.mirror.cluster.KeyspaceListing;
 import io.ringkv.mirror.cluster.Workers;
 import io.ringkv.mirror.plan.Head;
+import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import java.math.RoundingMode;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
@@ -42,10 +44,12 @@ public final class MirrorRun {
     private final Workers workers;
     private final Owners owners;
     private final NavigableMap<String, Follower> followers = new ConcurrentSkipListMap<>();
+    private final Map<String, DeletionWatch> orphans = new TreeMap<>();
     private final Map<String, String> announced = new HashMap<>();
     private String lastBeaten = "";
     private String problem = "";
     private boolean hasFollowed;
+    private boolean hasListed;
 
     public MirrorRun(TargetCluster targets, MirrorOptions options, Workers workers) {
         this.targets = targets;
@@ -66,10 +70,16 @@ public final class MirrorRun {
             try {
                 Head head = source.head();
                 problem = "";
+                orphans.remove(name);
                 if (!isSettled(follower)) {
                     follower.offer(head, nanos, workers);
                 }
             } catch (RingKvException e) {
+                if (e.code() == ErrorCode.KEYSPACE_NOT_FOUND && !follower.isRunning()) {
+                    // On this thread, because it shares the source with the follower.
+                    orphans.computeIfAbsent(name, first -> new DeletionWatch(source, targets.keyspace(name), options))
+                            .offer(Runnable::run);
+                }
                 if (!follower.hasOwned() && !follower.isRunning()) {
                     throw e;
                 }
@@ -98,7 +108,7 @@ public final class MirrorRun {
      */
     public void runAll(SourceCluster cluster) {
         KeyspaceListing listing = cluster.listing();
-        boolean[] hasListed = {false};
+        KeyspaceListing mirrors = targets.listing();
         repeat(() -> {
             KeyspaceListing.Result sources = listing.poll(Duration.ofMillis(POLL_MILLIS));
             offer(cluster, sources);
@@ -106,11 +116,18 @@ public final class MirrorRun {
                     .filter(failure -> !options.once() || failure.code() == ErrorCode.WRONG_CLUSTER)
                     .toList());
             announce();
-            if (!hasListed[0] && sources.isComplete() && sources.failures().isEmpty()) {
-                hasListed[0] = true;
-                noteOrphans(cluster);
+            if (!hasListed && sources.isComplete() && sources.failures().isEmpty()) {
+                KeyspaceListing.Result here = mirrors.poll(Duration.ofMillis(POLL_MILLIS));
+                if (!here.isComplete()) {
+                    return false;
+                }
+                hasListed = true;
+                findOrphans(cluster, here);
             }
-            return options.once() ? haveSettled(sources) : hasListed[0] && haveEnded();
+            orphans.values().removeIf(DeletionWatch::hasEnded);
+            orphans.forEach((name, watch) -> watch.offer(workers.slow(name)));
+            return orphans.values().stream().allMatch(DeletionWatch::hasLooked)
+                    && (options.once() ? haveSettled(sources) : hasListed && haveEnded());
         });
     }
 
@@ -134,20 +151,24 @@ public final class MirrorRun {
                 followers.remove(name);
                 announced.remove(name);
                 var unused = follower.abandon();
+                watch(cluster, name, name);
             }
         });
     }
 
-    /** Names the mirrors whose source was deleted while no process followed them. */
-    private void noteOrphans(SourceCluster cluster) {
-        targets.listing()
-                .poll(Duration.ofMillis(Beats.MILLIS))
-                .keyspaces()
-                .filter(each -> each.hasMirror() && cluster.has(each.getMirror().getSource()))
-                .filter(each ->
-                        !followers.containsKey(each.getMirror().getSource().getName()))
-                .forEach(each ->
-                        options.note(each.getName(), "is no longer open in the source. Its mirror keeps its state"));
+    /** Takes the mirrors whose source was deleted while no process followed them. */
+    private void findOrphans(SourceCluster cluster, KeyspaceListing.Result here) {
+        for (KeyspaceRecord each : here.keyspaces().toList()) {
+            KeyspaceMirror.Source source = each.getMirror().getSource();
+            if (each.hasMirror() && cluster.has(source) && !followers.containsKey(source.getName())) {
+                options.note(each.getName(), "is no longer open in the source. Its mirror keeps its state");
+                watch(cluster, source.getName(), each.getName());
+            }
+        }
+    }
+
+    private void watch(SourceCluster cluster, String original, String name) {
+        orphans.put(name, new DeletionWatch(cluster.keyspace(original, name), targets.keyspace(name), options));
     }
 
     /** Whether a run with {@link MirrorOptions#once} has done what it can for this mirror. */

@@ -104,9 +104,7 @@ final class MirrorStart {
                     return ready(keyspace, sides);
                 }
                 case STOP -> {
-                    if (Sides.isReadOnly(keyspace)) {
-                        users.shutOutLaterOwners(sides);
-                    }
+                    users.shutOutLaterOwners(sides);
                     return new Result(sides, FollowPlan.refusal(sides, evidence), false);
                 }
             }
@@ -116,6 +114,7 @@ final class MirrorStart {
     private Sides observe() {
         Sides sides = target.beside(source);
         if (!sides.source().isOpen()) {
+            users.shutOutLaterOwners(sides);
             throw SourceCluster.notOpen(sides.source());
         }
         return sides;

@@ -8,10 +8,13 @@ import io.ringkv.common.Feature;
 import io.ringkv.mirror.cluster.ClusterUsers;
 import io.ringkv.mirror.plan.Head;
 import io.ringkv.mirror.plan.Sides;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.KeyspaceRules;
+import java.util.List;
 import java.util.random.RandomGenerator;
 
 /** The keyspace that takes a copy. The methods block. */
@@ -47,6 +50,11 @@ public final class MirrorTarget {
 
     KeyspaceRecord describe() {
         return Waits.result(calls.describe());
+    }
+
+    /** The deleted keyspaces of the name, the latest last. */
+    List<DeletedKeyspace> earlierLives() {
+        return recordsLineages() ? KeyspaceRules.deleted(Waits.result(users.read(name())), name()) : List.of();
     }
 
     /** Returns the record once no copy is being installed. */

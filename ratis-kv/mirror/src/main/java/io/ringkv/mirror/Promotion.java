@@ -142,7 +142,13 @@ final class Promotion {
         Sides sides = target.beside(source);
         tag = sides.target().getMirror().getTag();
         compared = sides.source();
-        refuse(PromotionPlan.obstacleToBegin(sides, options.aborts(), target.recordsLineages()));
+        Optional<RingKvException> obstacle =
+                PromotionPlan.obstacleToBegin(sides, options.aborts(), target.recordsLineages());
+        if (obstacle.isPresent() && sides.target().hasMirror()) {
+            // The admin may go on with --force, which does not ask the source.
+            users.shutOutLaterOwners(sides);
+        }
+        refuse(obstacle);
         keyspace = beginAttempt(sides.target());
         if (keyspace.getId() != sides.target().getId()) {
             throw new RingKvException(ErrorCode.CONDITION_FAILED, "The mirror was copied again meanwhile");

@@ -8,6 +8,7 @@ import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.mirror.plan.Head;
+import io.ringkv.mirror.plan.NameHistory;
 import io.ringkv.mirror.plan.Sides;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.DeletedKeyspace;
@@ -208,26 +209,26 @@ final class UserSync {
 
     /**
      * Records that the original of a copy was deleted in the source, so that later certificates stay out after a
-     * promotion too.
+     * promotion too. It takes that back if the original was restored.
      */
     void shutOutLaterOwners(Sides sides) {
-        if (!target.recordsLineages()
-                || KeyspaceRules.deleted(Waits.result(target.users.read(target.name())), target.name()).stream()
-                        .anyMatch(KeyspaceRules::hasRemainingCopy)) {
+        if (!target.recordsLineages() || !NameHistory.hasCopy(sides)) {
             return;
         }
-        KeyspaceRecord copy = sides.target();
-        List<DeletedKeyspace> lives =
-                KeyspaceLives.ofRemainingCopy(readLives(sides.source()), KeyspaceLives.idsOf(copy));
+        List<DeletedKeyspace> lives = historyOf(sides).toRecord();
         Runnable check = () -> {
-            KeyspaceRecord now = target.describe();
-            if (now.getId() != copy.getId() || !Sides.isReadOnly(now)) {
+            if (!historyOf(target.beside(source)).toRecord().equals(lives)) {
                 throw new RingKvException(ErrorCode.CONDITION_FAILED, "The keyspace " + target.name() + " has changed");
             }
         };
         if (!lives.isEmpty()) {
             prepareLives(List.of(), lives, check).run();
         }
+    }
+
+    private NameHistory historyOf(Sides sides) {
+        var unused = source.users(true);
+        return new NameHistory(sides, Waits.result(target.users.read(target.name())), source.earlierLives());
     }
 
     private boolean differ(AccessRules wanted, AccessRules present, Head head) {
