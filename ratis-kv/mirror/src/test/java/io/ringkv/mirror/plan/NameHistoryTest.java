@@ -15,6 +15,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The keyspace 1 meets the source 4, or what has become of that. A life is written as its id, which is also its time,
@@ -105,5 +106,15 @@ final class NameHistoryTest {
                 .isEqualTo(lives("2+! 4+!"));
         assertThat(NameHistory.deletionOfSource(sides.target(), lives("2+! 4+!")))
                 .contains(lives("4+!").get(0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"mirror {", "former_mirror { forced: true"})
+    void aCopyFromBelowLevel7KnowsItsSourceWithoutALineage(String role) throws Exception {
+        KeyspaceRecord copy = TextFormat.parse(
+                "id: 1 state: OPEN " + role + " source { name: 's' id: 3 history: 4 } }", KeyspaceRecord.class);
+
+        assertThat(new NameHistory(sides(copy, keyspace("another")), rules("none"), lives("4")).toRecord())
+                .isEqualTo(lives("4+!"));
     }
 }
