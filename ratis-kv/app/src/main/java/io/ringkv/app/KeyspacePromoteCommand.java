@@ -90,7 +90,7 @@ final class KeyspacePromoteCommand extends MirroringCommand {
             // It changes nothing in a keyspace that is fenced, and says so.
             outcome = isForced
                     ? switchover(client, console, own).force(name())
-                    : unasked(null).forced(keyspace);
+                    : unasked(null).forced(keyspace, List.of());
         } else if (namesEtcd() || (source.getName().isEmpty() && !namesCluster())) {
             outcome = withEtcd(source, etcd -> {
                 etcd.requireOneEtcd();

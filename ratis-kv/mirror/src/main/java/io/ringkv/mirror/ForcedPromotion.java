@@ -2,26 +2,39 @@ package io.ringkv.mirror;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.mirror.plan.NameHistory;
 import io.ringkv.mirror.plan.Outcome;
 import io.ringkv.mirror.plan.PromotionPlan;
 import io.ringkv.mirror.plan.Verdict;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Opens a mirror without its source. The methods block. */
 final class ForcedPromotion {
     private final MirrorTarget target;
     private final int graceMillis;
+    private final List<DeletedKeyspace> deletions;
+    private final boolean isNamed;
     private int tag;
     private boolean mayBeOpen;
     private @Nullable RingKvException failure;
 
-    ForcedPromotion(MirrorTarget target, int graceMillis) {
+    /**
+     * @param deletions those that the target's cluster has recorded, of any name
+     * @param isNamed whether the admin has named the mirror, without which that of a deleted source stays closed
+     */
+    ForcedPromotion(MirrorTarget target, int graceMillis, List<DeletedKeyspace> deletions, boolean isNamed) {
         this.target = target;
         this.graceMillis = graceMillis;
+        this.deletions = deletions.stream()
+                .filter(life -> life.getName().equals(target.name()))
+                .toList();
+        this.isNamed = isNamed;
     }
 
     Outcome run() {
@@ -37,12 +50,14 @@ final class ForcedPromotion {
             failure = e;
             keyspace = null;
         }
-        return new Verdict(target.name(), false, tag, failure, mayBeOpen).forced(keyspace);
+        return new Verdict(target.name(), false, tag, failure, mayBeOpen).forced(keyspace, deletions);
     }
 
     private void open() {
         KeyspaceRecord keyspace = target.installed();
-        if (!keyspace.hasMirror()) {
+        if (!keyspace.hasMirror()
+                || (!isNamed
+                        && NameHistory.deletionOfSource(keyspace, deletions).isPresent())) {
             return;
         }
         tag = keyspace.getMirror().getTag();

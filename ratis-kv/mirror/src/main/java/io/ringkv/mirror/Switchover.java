@@ -13,6 +13,7 @@ import io.ringkv.mirror.cluster.Workers;
 import io.ringkv.mirror.plan.Outcome;
 import io.ringkv.mirror.plan.PromotionPlan;
 import io.ringkv.mirror.plan.Verdict;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceMirrors;
@@ -222,17 +223,30 @@ public final class Switchover {
 
     /** Opens a mirror without its source. */
     public Outcome force(String name) {
-        return new ForcedPromotion(targets.keyspace(name), graceFor(1)).run();
+        return new ForcedPromotion(targets.keyspace(name), graceFor(1), deletedOriginals(name), true).run();
+    }
+
+    /** A failover must not fail for want of a manager. */
+    private List<DeletedKeyspace> deletedOriginals(String name) {
+        try {
+            return targets.deletedOriginals(name);
+        } catch (RingKvException e) {
+            options.warnings()
+                    .accept("The deletions could not be read, so a mirror opens even if its source was deleted. "
+                            + e.getMessage());
+            return List.of();
+        }
     }
 
     /**
-     * Opens all mirrors of another cluster, and accounts for the keyspaces that a promotion has opened or fenced
-     * before.
+     * Opens all mirrors of another cluster but those whose source was deleted, and accounts for the keyspaces that a
+     * promotion has opened or fenced before.
      *
      * @param address of the lost cluster, if the mirrors follow several; empty to take all
      */
     public Report forceAll(String address) {
         Predicate<KeyspaceRecord> isChosen = mirrorsOf(address);
+        List<DeletedKeyspace> deletions = deletedOriginals("");
         SortedMap<String, Outcome> outcomes = new TreeMap<>();
         try {
             for (int round = 0; ; round++) {
@@ -249,7 +263,8 @@ public final class Switchover {
                 }
                 names.stream()
                         .map(name -> CompletableFuture.supplyAsync(
-                                new ForcedPromotion(targets.keyspace(name), graceFor(names.size()))::run,
+                                new ForcedPromotion(targets.keyspace(name), graceFor(names.size()), deletions, false)
+                                        ::run,
                                 workers.quick(name)))
                         .toList()
                         .stream()

@@ -3,10 +3,15 @@ package io.ringkv.mirror;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Waits;
+import io.ringkv.common.Feature;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.mirror.cluster.ClusterUsers;
 import io.ringkv.mirror.cluster.KeyspaceListing;
+import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.time.Duration;
+import java.util.List;
 import java.util.random.RandomGenerator;
 
 /** The cluster that has the mirrors. Thread-safe. */
@@ -40,6 +45,15 @@ public final class TargetCluster {
 
     public KeyspaceListing listing() {
         return new KeyspaceListing(shards, timeout, clock);
+    }
+
+    /** The deletions whose keyspace has a copy here. Blocks. Unless the name is empty, it may leave out the others. */
+    List<DeletedKeyspace> deletedOriginals(String name) {
+        return Feature.LINEAGES.isActive(level())
+                ? Waits.result(users.read(name)).getDeletedKeyspacesList().stream()
+                        .filter(KeyspaceRules::hasRemainingCopy)
+                        .toList()
+                : List.of();
     }
 
     int level() {

@@ -4,11 +4,14 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.mirror.plan.Outcome.State;
 import io.ringkv.mirror.plan.Sides.Relation;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -177,18 +180,32 @@ public record Verdict(
      * The outcome of a promotion by force, which does not ask the source.
      *
      * @param target null if its cluster has not answered
+     * @param deletions those of the name that this cluster has recorded
      */
-    public Outcome forced(@Nullable KeyspaceRecord target) {
+    public Outcome forced(@Nullable KeyspaceRecord target, List<DeletedKeyspace> deletions) {
         if (target == null || (mayBeOpen && target.hasMirror())) {
             return failed(
                     State.UNKNOWN,
                     KeyspaceRecord.getDefaultInstance(),
                     "The keyspace " + name + " may have opened. Run the command again.");
+        }
+        String source = KeyspaceMirrors.describe(KeyspaceMirrors.sourceOf(target));
+        Optional<String> deleted = NameHistory.deletionOfSource(target, deletions)
+                .map(life -> " Its source, " + source + ", was deleted at "
+                        + Instant.ofEpochMilli(life.getWallMillis()).truncatedTo(ChronoUnit.SECONDS) + ".");
+        if (target.hasMirror() && deleted.isPresent()) {
+            return failed(
+                    State.NO_WRITER,
+                    target,
+                    describeClosed(target) + deleted.get() + " Delete the mirror, or open it with ringkv keyspace"
+                            + " promote " + name + " --force.");
         } else if (!Sides.takesWrites(target)) {
             return failed(State.UNKNOWN, target, describeClosed(target));
         }
-        String text = describeOpen(target) + " This command has not fenced its source, "
-                + KeyspaceMirrors.describe(target.getFormerMirror().getSource()) + ": keep it stopped.";
+        String text = describeOpen(target)
+                + deleted.map(sentence -> sentence + " Certificates that were issued since are refused; see ringkv"
+                                + " keyspace accept-certificates.")
+                        .orElse(" This command has not fenced its source, " + source + ": keep it stopped.");
         return failure != null && failure.code() == ErrorCode.READ_ONLY
                 ? failed(State.FORCED, target, "It refuses puts until the disk has room. " + text)
                 : new Outcome(name, State.FORCED, target, text, ErrorCode.OK);

@@ -140,4 +140,19 @@ final class DeletedSourcesIT {
         run(standby, 0, "promote --all --force");
         assertThat(admitted()).isEqualTo("earlier later");
     }
+
+    @Test
+    void aFailoverOpensADeletedTenantOnlyByName() {
+        run(primary, 0, "create live");
+        run(primary, 0, "delete NAME --yes");
+        run(standby, 0, "mirror --all --once" + fromPrimary);
+
+        assertThat(run(standby, 1, "promote --all --force"))
+                .contains("FORCED (1): live", "NO_WRITER (1): " + name, "was deleted at")
+                .contains("ringkv keyspace promote " + name + " --force");
+        assertThat(RunningMirror.describe(standby, name).hasMirror()).isTrue();
+
+        assertThat(run(standby, 0, "promote NAME --force")).contains("was promoted by force", "was deleted at");
+        assertThat(run(standby, 0, "promote --all --force")).contains("FORCED (2)");
+    }
 }
