@@ -90,7 +90,10 @@ final class MirrorStart {
                 case ADOPT ->
                     target.send(keyspace.getId(), step().setAdopt(sides.source().source()));
                 case FIRST_COPY -> {
-                    return ready(copyFirst(sides), sides);
+                    return Sides.takesWrites(keyspace)
+                                    && users.historyOf(sides).mayHaveOtherOwner(!options.withoutUsers())
+                            ? new Result(sides, sides.otherOwner(), false)
+                            : ready(copyFirst(sides), sides);
                 }
                 case COPY_AGAIN -> {
                     String cause = evidence.detail().isEmpty() ? replayFailure : evidence.detail();

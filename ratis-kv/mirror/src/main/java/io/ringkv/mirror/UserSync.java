@@ -226,8 +226,11 @@ final class UserSync {
         }
     }
 
-    private NameHistory historyOf(Sides sides) {
-        var unused = source.users(true);
+    NameHistory historyOf(Sides sides) {
+        // An etcd has no earlier lives, and its users cost a snapshot.
+        if (!sides.source().isEtcd()) {
+            var unused = source.users(true);
+        }
         return new NameHistory(sides, Waits.result(target.users.read(target.name())), source.earlierLives());
     }
 

@@ -1,6 +1,7 @@
 package io.ringkv.mirror.plan;
 
 import io.ringkv.client.keyspace.KeyspaceLives;
+import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceMirror;
@@ -104,6 +105,28 @@ public record NameHistory(Sides sides, AccessRules rules, List<DeletedKeyspace> 
         return sides.source().exists()
                 || !isSame(end, last(sourceLives))
                 || (sides.target().hasMirror() && endsSourceOf(sides.target(), end) && !end.getWasMirror());
+    }
+
+    /**
+     * Whether the empty keyspace whose place a first copy would take may have another owner than the source. That holds
+     * if the cluster of either side has recorded the end of the other, or if the name has changed hands here and the
+     * copy would replace users.
+     */
+    public boolean mayHaveOtherOwner(boolean replacesUsers) {
+        boolean hasUsers = KeyspaceRules.of(rules, sides.name()).getUsersCount() > 0;
+        boolean isUnusedDefault = sides.name().equals(KeyspaceMessages.DEFAULT_NAME)
+                && !hasUsers
+                && KeyspaceRules.rolesInto(rules, sides.name()).isEmpty();
+        if (isUnusedDefault || sides.isOfSameTenant()) {
+            return false;
+        }
+        return hasEnded(sides.source().keyspace(), ownLives())
+                || hasEnded(sides.target(), sourceLives)
+                || (replacesUsers && hasUsers && !ownLives().stream().allMatch(DeletedKeyspace::getAccepted));
+    }
+
+    private static boolean hasEnded(KeyspaceRecord keyspace, List<DeletedKeyspace> lives) {
+        return !KeyspaceLives.ofRemainingCopy(lives, idsOf(keyspace)).isEmpty();
     }
 
     private List<DeletedKeyspace> ownLives() {

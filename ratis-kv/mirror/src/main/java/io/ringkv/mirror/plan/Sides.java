@@ -205,6 +205,16 @@ public record Sides(String name, long id, KeyspaceRecord target, Head source) {
         };
     }
 
+    /** The refusal to take the place of an empty keyspace; see {@link NameHistory#mayHaveOtherOwner}. */
+    public RingKvException otherOwner() {
+        return refusal(
+                ErrorCode.KEYSPACE_EXISTS,
+                "The name " + name + " has been used again, so the empty keyspace here may have another owner than "
+                        + source.describe(),
+                "Choose another name, or run ringkv keyspace delete " + name
+                        + " here, and mirror again. If the owner is the same, delete it with --keep-users");
+    }
+
     private String difference() {
         KeyspaceMirror.Source recorded = target.getMirror().getSource();
         if (recorded.getId() != source.source().getId()) {

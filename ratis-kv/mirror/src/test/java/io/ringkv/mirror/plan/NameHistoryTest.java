@@ -117,4 +117,36 @@ final class NameHistoryTest {
         assertThat(new NameHistory(sides(copy, keyspace("another")), rules("none"), lives("4")).toRecord())
                 .isEqualTo(lives("4+!"));
     }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            s       | root  | none | none | true  | false
+            s       | root  | none | 5    | true  | false
+            s       | none  | 6    | none | false | true
+            s       | root  | 6+   | none | true  | false
+            s       | none  | none | 1    | false | true
+            s       | root  | 5    | none | true  | true
+            s       | root  | 5    | none | false | false
+            s       | grant | 5    | none | true  | false
+            default | none  | 6    | 1    | true  | false
+            default | grant | none | 1    | true  | true
+            default | root  | 6    | none | true  | true
+            """)
+    void anEmptyKeyspaceMayHaveAnotherOwnerOnlyIfADeletionSaysSo(
+            String name, String access, String own, String sourceLives, boolean replacesUsers, boolean expected)
+            throws Exception {
+        AccessRules.Builder rules = rules(own).toBuilder();
+        rules.getDeletedKeyspacesBuilderList().forEach(life -> life.setName(name));
+        if (access.equals("root")) {
+            rules.addUsersBuilder().setName(name + "/root");
+        } else if (access.equals("grant")) {
+            rules.addRolesBuilder().setName("app").addGrantsBuilder().setKeyspace(name);
+        }
+        KeyspaceRecord empty = TextFormat.parse("id: 1 state: OPEN", KeyspaceRecord.class);
+        Sides sides =
+                new Sides(name, 2, empty, sides(empty, keyspace("another")).source());
+
+        assertThat(new NameHistory(sides, rules.build(), lives(sourceLives)).mayHaveOtherOwner(replacesUsers))
+                .isEqualTo(expected);
+    }
 }

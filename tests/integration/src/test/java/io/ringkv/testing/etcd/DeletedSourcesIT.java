@@ -4,6 +4,7 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.auth.rules.DeletedLives;
+import io.ringkv.client.KeyspaceSettings;
 import io.ringkv.client.Keyspaces;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
@@ -154,5 +155,37 @@ final class DeletedSourcesIT {
 
         assertThat(run(standby, 0, "promote NAME --force")).contains("was promoted by force", "was deleted at");
         assertThat(run(standby, 0, "promote --all --force")).contains("FORCED (2)");
+    }
+
+    private void createWithRoot(String keyspace) {
+        Keyspaces.of(standby.client())
+                .create(keyspace, KeyspaceSettings.defaults().withRootPassword("next"))
+                .join();
+    }
+
+    @Test
+    void aFirstCopyLeavesTheEmptyKeyspaceOfAnotherCustomerInEitherDirection() {
+        run(standby, 0, "promote NAME --force");
+        run(standby, 0, "delete NAME --yes");
+        createWithRoot(name);
+
+        assertThat(run(standby, OCCUPIED, "mirror NAME --once" + fromPrimary)).contains("may have another owner");
+        assertThat(run(primary, OCCUPIED, "mirror NAME --once --from-cluster " + standby.endpoints()))
+                .contains("may have another owner");
+        assertThat(command(standby, 0, "user list")).contains(name + "/root");
+
+        run(standby, 0, "delete NAME --yes --keep-users");
+        run(standby, 0, "mirror NAME --once --without-users" + fromPrimary);
+        assertThat(command(standby, 0, "user list")).contains(name + "/root");
+    }
+
+    @Test
+    void aFirstCopyTakesAKeyspaceThatAnAdminHasPrepared() {
+        run(primary, 0, "create prepared");
+        createWithRoot("prepared");
+
+        run(standby, 0, "mirror prepared --once --without-users" + fromPrimary);
+
+        assertThat(command(standby, 0, "user list")).contains("prepared/root");
     }
 }
