@@ -107,6 +107,7 @@ final class MirrorStart {
                     return ready(keyspace, sides);
                 }
                 case STOP -> {
+                    sides.fencesToSeal().forEach(source::seal);
                     users.shutOutLaterOwners(sides);
                     return new Result(sides, FollowPlan.refusal(sides, evidence), false);
                 }

@@ -142,6 +142,7 @@ final class Promotion {
         Sides sides = target.beside(source);
         tag = sides.target().getMirror().getTag();
         compared = sides.source();
+        sides.fencesToSeal().forEach(source::seal);
         Optional<RingKvException> obstacle =
                 PromotionPlan.obstacleToBegin(sides, options.aborts(), target.recordsLineages());
         if (obstacle.isPresent() && sides.target().hasMirror()) {

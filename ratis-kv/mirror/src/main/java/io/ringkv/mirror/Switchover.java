@@ -119,7 +119,7 @@ public final class Switchover {
             Result here = hurries ? listing.list(patience) : listing.list();
             Result there = hurries ? sources.list(patience) : sources.list();
             List<KeyspaceRecord> mirrors = here.keyspaces()
-                    .filter(each -> each.hasMirror() && cluster.isSourceOf(each))
+                    .filter(each -> cluster.isSourceOf(each) && (each.hasMirror() || lacksSeal(each, cluster, there)))
                     .filter(each -> !promotions.containsKey(each.getName()))
                     .filter(each -> options.aborts() || each.getState() == KeyspaceRecord.State.OPEN)
                     .filter(each -> partOf(there, sourceOf(each).getName()).failure() == null)
@@ -139,6 +139,16 @@ public final class Switchover {
                             .toList(),
                     () -> unanswered(sources, originals));
         }
+    }
+
+    private boolean lacksSeal(KeyspaceRecord keyspace, SourceCluster cluster, Result there) {
+        String original = sourceOf(keyspace).getName();
+        KeyspaceRecord source =
+                partOf(there, original).keyspaces().getOrDefault(original, KeyspaceRecord.getDefaultInstance());
+        return !targets.keyspace(keyspace.getName())
+                .sidesOf(keyspace, cluster.headOf(original, source))
+                .fencesToSeal()
+                .isEmpty();
     }
 
     /** The mirrors that need a shard which does not answer. */

@@ -15,7 +15,7 @@ public record Outcome(String name, State state, KeyspaceRecord keyspace, String 
     public enum State {
         /** The target does, and the source does not. */
         PROMOTED,
-        /** The target does, and the command has not asked the source. */
+        /** The target does, and the command has not asked the source, or could not seal its fence. */
         FORCED,
         /** The source does, and the target is its mirror. */
         MIRROR,

@@ -2,6 +2,7 @@ package io.ringkv.mirror.plan;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -94,6 +95,20 @@ public record Sides(String name, long id, KeyspaceRecord target, Head source) {
                                         .anyMatch(alarm -> Lineages.hasEpoch(own, KeyspaceMirrors.tagOf(alarm)))
                                 && Lineages.shared(source.lineage(), source.revision(), own, target.getRevision())
                                         .isPresent()));
+    }
+
+    /**
+     * The fences that keep the source from taking writes beside the target, if its tenant can still lift them all. A
+     * promotion by force leaves them so after a planned one was killed.
+     */
+    public List<Long> fencesToSeal() {
+        List<Long> own = source.alarms().stream()
+                .filter(alarm -> !alarm.getByTenant())
+                .filter(alarm -> Lineages.hasEpoch(Lineages.of(target), KeyspaceMirrors.tagOf(alarm)))
+                .map(KeyspaceAlarm::getMember)
+                .toList();
+        boolean areUnsealed = source.keyspace().getUnsealedFencesList().containsAll(own);
+        return source.isOpen() && areUnsealed && relation() == Relation.MOVED_HERE ? own : List.of();
     }
 
     /**

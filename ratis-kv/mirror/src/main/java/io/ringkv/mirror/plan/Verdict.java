@@ -102,6 +102,12 @@ public record Verdict(
             return promoted(target, "Its source no longer exists.");
         } else if (relation == Relation.REVERSED) {
             return promoted(target, capitalized(source) + " is its mirror now, and takes no writes.");
+        } else if (!sides.fencesToSeal().isEmpty()) {
+            return failed(
+                    State.FORCED,
+                    target,
+                    describeOpen(target) + " Its source, " + source.describe()
+                            + ", has a fence that its tenant can still lift. Run the command again to seal it.");
         } else if (relation == Relation.MOVED_HERE) {
             return promoted(target, "Its source, " + source.describe() + ", is fenced and must stay so.");
         }

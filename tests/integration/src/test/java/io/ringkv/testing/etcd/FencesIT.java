@@ -15,6 +15,7 @@ import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.Feature;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.mirror.MirrorSource;
 import io.ringkv.mirror.PromotionOptions;
 import io.ringkv.mirror.PromotionOptions.Stage;
 import io.ringkv.mirror.Switchover;
@@ -42,6 +43,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a tenant and its platform can still change on the side that takes no writes. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -283,6 +286,23 @@ final class FencesIT {
         command(primary, 0, "keyspace set shop --lift-fence");
 
         assertThat(put(primary, "order")).isPositive();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"promote --all", "promote shop", "mirror --all --once"})
+    void aCommandSealsTheFenceThatAKilledPromotionHasLeftBesideAForcedOne(String words) {
+        command(standby, 0, "keyspace mirror shop --once" + fromPrimary);
+        MirrorSource source = RunningMirror.sourceOf(primary).keyspace("shop", "shop");
+        assertThat(source.head().isFenced()).isFalse();
+        source.raise(
+                KeyspaceMirrors.fenceOf(RunningMirror.describe(standby, "shop").getMirror()));
+        command(standby, 0, "keyspace promote shop --force");
+
+        command(standby, 0, "keyspace " + words + fromPrimary);
+
+        try (PortClient port = portOf(primary)) {
+            assertThatThrownBy(() -> disarm(port)).hasMessageContaining("--lift-fence");
+        }
     }
 
     /** A promotion that takes the port for an etcd must be able to undo its attempt. */
