@@ -7,6 +7,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.mirror.plan.Evidence;
 import io.ringkv.mirror.plan.FollowPlan;
 import io.ringkv.mirror.plan.Head;
+import io.ringkv.mirror.plan.NameHistory;
 import io.ringkv.mirror.plan.Sides;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -244,6 +245,13 @@ final class MirrorStart {
                 replacement.copy(sides.target(), source, sides.source(), options.limitsOf(sides.source()), install);
         owned.accept(copied.getId());
         noteRevoked(granted);
+        if (isForeign && !sides.isOfSameTenant() && NameHistory.hasEnded(sides.target(), target.earlierLives())) {
+            options.note(
+                    target.name(),
+                    "may belong to another tenant now, so the certificates of the former keyspace have ended. If the"
+                            + " tenant is the same, run ringkv keyspace accept-certificates " + target.name()
+                            + " here, and in the source if that refuses them too");
+        }
         if (isForeign && copied.getMirror().getCheckedUsers() != 0) {
             users.recordChecked(copied, 0);
         }

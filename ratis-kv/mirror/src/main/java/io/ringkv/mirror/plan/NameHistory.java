@@ -125,7 +125,8 @@ public record NameHistory(Sides sides, AccessRules rules, List<DeletedKeyspace> 
                 || (replacesUsers && hasUsers && !ownLives().stream().allMatch(DeletedKeyspace::getAccepted));
     }
 
-    private static boolean hasEnded(KeyspaceRecord keyspace, List<DeletedKeyspace> lives) {
+    /** Whether these lives refuse the certificates of a keyspace, or of the last one that it continues. */
+    public static boolean hasEnded(KeyspaceRecord keyspace, List<DeletedKeyspace> lives) {
         return !KeyspaceLives.ofRemainingCopy(lives, idsOf(keyspace)).isEmpty();
     }
 

@@ -11,9 +11,11 @@ import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -187,5 +189,27 @@ final class DeletedSourcesIT {
         run(standby, 0, "mirror prepared --once --without-users" + fromPrimary);
 
         assertThat(command(standby, 0, "user list")).contains("prepared/root");
+    }
+
+    @Test
+    void acceptingASourceSaysWhenCertificatesEnd() {
+        String accept = "mirror NAME --accept-source" + fromPrimary;
+        run(primary, 0, "delete NAME --yes --keep-users");
+        run(primary, 0, "create NAME");
+        assertThat(run(standby, 0, accept)).doesNotContain("certificates");
+
+        // Below level 7, a deletion with --keep-users and the next creation record nothing.
+        KeyspaceCalls calls = deleteOnlyTheKeys();
+        calls.createEmpty(calls.describe().join(), KeyspaceLimits.getDefaultInstance(), new SecureRandom())
+                .join();
+        long issued = livesIn(standby).lastMillis() + 1;
+
+        assertThat(run(standby, 0, accept))
+                .contains("certificates of the former keyspace have ended", "keyspace accept-certificates " + name);
+        assertThat(livesIn(standby).accepts(issued)).isFalse();
+
+        run(standby, 0, "accept-certificates NAME");
+        run(standby, 0, "mirror NAME --once" + fromPrimary);
+        assertThat(livesIn(standby).accepts(issued)).isTrue();
     }
 }
