@@ -7,6 +7,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.mirror.plan.Evidence;
 import io.ringkv.mirror.plan.FollowPlan;
 import io.ringkv.mirror.plan.Head;
+import io.ringkv.mirror.plan.NameHistory;
 import io.ringkv.mirror.plan.Sides;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -90,7 +91,10 @@ final class MirrorStart {
                 case ADOPT ->
                     target.send(keyspace.getId(), step().setAdopt(sides.source().source()));
                 case FIRST_COPY -> {
-                    return ready(copyFirst(sides), sides);
+                    return Sides.takesWrites(keyspace)
+                                    && users.historyOf(sides).mayHaveOtherOwner(!options.withoutUsers())
+                            ? new Result(sides, sides.otherOwner(), false)
+                            : ready(copyFirst(sides), sides);
                 }
                 case COPY_AGAIN -> {
                     String cause = evidence.detail().isEmpty() ? replayFailure : evidence.detail();
@@ -104,9 +108,8 @@ final class MirrorStart {
                     return ready(keyspace, sides);
                 }
                 case STOP -> {
-                    if (Sides.isReadOnly(keyspace)) {
-                        users.shutOutLaterOwners(sides);
-                    }
+                    sides.fencesToSeal().forEach(source::seal);
+                    users.shutOutLaterOwners(sides);
                     return new Result(sides, FollowPlan.refusal(sides, evidence), false);
                 }
             }
@@ -116,6 +119,7 @@ final class MirrorStart {
     private Sides observe() {
         Sides sides = target.beside(source);
         if (!sides.source().isOpen()) {
+            users.shutOutLaterOwners(sides);
             throw SourceCluster.notOpen(sides.source());
         }
         return sides;
@@ -241,6 +245,13 @@ final class MirrorStart {
                 replacement.copy(sides.target(), source, sides.source(), options.limitsOf(sides.source()), install);
         owned.accept(copied.getId());
         noteRevoked(granted);
+        if (isForeign && !sides.isOfSameTenant() && NameHistory.hasEnded(sides.target(), target.earlierLives())) {
+            options.note(
+                    target.name(),
+                    "may belong to another tenant now, so the certificates of the former keyspace have ended. If the"
+                            + " tenant is the same, run ringkv keyspace accept-certificates " + target.name()
+                            + " here, and in the source if that refuses them too");
+        }
         if (isForeign && copied.getMirror().getCheckedUsers() != 0) {
             users.recordChecked(copied, 0);
         }
