@@ -91,7 +91,9 @@ final class MirrorRules {
         if (isUndisturbed && change.getMirror().getClaim().getFencedBy() != 0) {
             require(other.keys(name).containsAll(keys), "a mirror has writes that its source lacks", change);
         }
-        if (change.hasFence() || change.hasRaise()) {
+        // The seal of a fence beside an open successor stops no writer.
+        boolean isLateSeal = change.getFence().getSeal() && command.here.takesWrites(name);
+        if ((change.hasFence() && !isLateSeal) || change.hasRaise()) {
             require(!command.wasFull || diskMillis >= command.startMillis, "the only writer was fenced", change);
         }
         // A copy that the admin has accepted may be completed by a later command.
