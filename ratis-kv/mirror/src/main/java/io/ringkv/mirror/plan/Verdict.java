@@ -156,14 +156,11 @@ public record Verdict(
         }
         String source = "Its source, " + KeyspaceMirrors.describe(former.getSource());
         boolean wasPlanned = target.hasFormerMirror() && !former.getForced();
-        // A fence that was raised with etcd's API has no seal, so a client may have lifted it.
-        boolean isSealed = !former.getSource().getName().isEmpty();
-        if (wasPlanned && isSealed && former.getTag() == tag) {
-            return promoted(target, source + ", was fenced for it and must stay so.");
-        } else if (wasPlanned && failure != null && failure.details().containsKey(IS_DOWN)) {
+        if (wasPlanned && failure != null && failure.details().containsKey(IS_DOWN)) {
             // An etcd is usually stopped after the move.
             return promoted(target, source + ", cannot be reached, so its fence was not checked: keep it stopped.");
         }
+        // Even a sealed fence is gone if the source has been restored since.
         return failed(
                 State.UNKNOWN,
                 target,

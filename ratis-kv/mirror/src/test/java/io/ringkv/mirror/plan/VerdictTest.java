@@ -8,11 +8,11 @@ import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import org.junit.jupiter.api.Test;
 
-/** A mirror was opened by force, and its source has the fence of an interrupted promotion. */
 final class VerdictTest {
     private static final long FENCE =
             KeyspaceMirrors.fenceOf(KeyspaceMirror.newBuilder().setTag(5).build());
 
+    /** A mirror was opened by force, and its source has the fence of an interrupted promotion. */
     private static Outcome outcomeBeside(String fences) throws Exception {
         KeyspaceRecord target = TextFormat.parse(
                 "id: 1 state: OPEN revision: 1000000010 former_mirror { tag: 5 forced: true last_revision: 10"
@@ -25,6 +25,17 @@ final class VerdictTest {
 
     private static String alarm(long member, String more) {
         return " alarms { corrupt: true member: " + member + " " + more + " }";
+    }
+
+    @Test
+    void theOutcomeIsUnknownIfTheSourceCannotBeReadAfterThePromotion() throws Exception {
+        KeyspaceRecord target = TextFormat.parse(
+                "id: 1 state: OPEN former_mirror { tag: 5 source { name: 's' id: 3 } }", KeyspaceRecord.class);
+
+        Outcome outcome = new Verdict("s", false, 5, null, true).withoutSource(target);
+
+        assertThat(outcome.state()).isEqualTo(Outcome.State.UNKNOWN);
+        assertThat(outcome.hasFailed()).isTrue();
     }
 
     @Test
