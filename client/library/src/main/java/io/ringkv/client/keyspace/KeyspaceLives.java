@@ -1,5 +1,6 @@
 package io.ringkv.client.keyspace;
 
+import com.google.common.collect.Lists;
 import io.ringkv.client.ClusterAdmin;
 import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
@@ -21,7 +22,11 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Lineages;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -143,19 +148,53 @@ public final class KeyspaceLives {
     }
 
     /**
-     * Lets the keyspace continue a source of the same name: it accepts the certificates that the source accepts, and
-     * the cluster's roles get back the grants that they had in it.
+     * Lets a restored keyspace continue the saved one of the same name: it gets that one's certificates back, and the
+     * cluster's roles get the grants that they had in it.
      *
-     * @param ids the {@linkplain #idsOf ids} of the source
-     * @param source the rules of the source's cluster
+     * @param ids the {@linkplain #idsOf ids} of the saved keyspace
+     * @param backup the rules that were saved with it
      */
-    public CompletableFuture<?> resume(List<Long> ids, AccessRules source) {
-        return areRecorded()
-                ? change(AccessChange.newBuilder()
-                        .setContinueKeyspace(KeyspaceContinuation.newBuilder()
-                                .addAllIds(ids)
-                                .addAllEarlier(KeyspaceRules.deleted(source, keyspace.name()))))
-                : CompletableFuture.allOf();
+    public CompletableFuture<?> resume(List<Long> ids, AccessRules backup) {
+        if (!areRecorded()) {
+            return CompletableFuture.allOf();
+        }
+        List<DeletedKeyspace> saved = KeyspaceRules.deleted(backup, keyspace.name());
+        return deleted().thenCompose(present -> {
+            KeyspaceContinuation.Builder source =
+                    KeyspaceContinuation.newBuilder().addAllIds(ids).addAllEarlier(afterRestore(present, saved, ids));
+            return change(AccessChange.newBuilder().setContinueKeyspace(source));
+        });
+    }
+
+    /**
+     * The earlier lives that a restore reports. The managers take them as the present state of a mirror's source, but a
+     * backup is older than the cluster. So each refusal of the cluster is among them, except that the restored
+     * keyspace's owner gets back what the keyspace's deletion has ended.
+     */
+    static List<DeletedKeyspace> afterRestore(
+            List<DeletedKeyspace> present, List<DeletedKeyspace> saved, List<Long> ids) {
+        SortedMap<Long, DeletedKeyspace> lives = new TreeMap<>();
+        present.stream()
+                .filter(life -> !life.getAccepted() || life.getCopyRemains())
+                .forEach(life -> lives.put(life.getWallMillis(), life));
+        boolean hasEnded = indexOfEnd(present, ids) >= 0;
+        Set<Long> ofOwner = new HashSet<>(ids);
+        boolean isNextOwners = true;
+        for (DeletedKeyspace life : Lists.reverse(saved)) {
+            // The record of a copy refuses later certificates only while it is accepted.
+            boolean isCopied = KeyspaceRules.hasRemainingCopy(life);
+            boolean isContinued = !Collections.disjoint(life.getIdsList(), ofOwner);
+            boolean isOwners = isCopied || isContinued || (isNextOwners && life.getUsersKept() && life.getAccepted());
+            if (isOwners) {
+                ofOwner.addAll(life.getIdsList());
+            }
+            isNextOwners = isOwners;
+            long millis = life.getWallMillis();
+            boolean mayReturn = isCopied || (isOwners && hasEnded) || KeyspaceRules.acceptsCertificate(present, millis);
+            lives.put(
+                    millis, mayReturn ? life : life.toBuilder().clearAccepted().build());
+        }
+        return List.copyOf(lives.values());
     }
 
     /** Whether the certificates of any deleted keyspace of the name are refused. */

@@ -167,6 +167,22 @@ public final class KeyspaceRules {
         return life.getCopyRemains() && life.getAccepted();
     }
 
+    /**
+     * Whether a certificate of this time leads into the present keyspace.
+     *
+     * @param lives the deleted keyspaces of its name, the latest last
+     */
+    public static boolean acceptsCertificate(List<DeletedKeyspace> lives, long issuedMillis) {
+        for (DeletedKeyspace life : lives) {
+            if (issuedMillis <= life.getWallMillis()) {
+                return life.getAccepted();
+            } else if (hasRemainingCopy(life)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Whether {@code etcdctl auth enable} is in force in the keyspace. */
     public static boolean isProtected(AccessRules cluster, String keyspace) {
         return cluster.getProtectedKeyspacesList().contains(ByteString.copyFromUtf8(keyspace));

@@ -34,14 +34,7 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
 
     /** Whether a certificate of this time leads into the present keyspace. */
     public boolean accepts(long issuedMillis) {
-        for (DeletedKeyspace life : lives) {
-            if (issuedMillis <= life.getWallMillis()) {
-                return life.getAccepted();
-            } else if (KeyspaceRules.hasRemainingCopy(life)) {
-                return false;
-            }
-        }
-        return true;
+        return KeyspaceRules.acceptsCertificate(lives, issuedMillis);
     }
 
     /** Whether the present keyspace is the copy of one that was deleted elsewhere before this time. */

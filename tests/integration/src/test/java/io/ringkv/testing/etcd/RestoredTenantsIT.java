@@ -1,0 +1,72 @@
+package io.ringkv.testing.etcd;
+
+import static io.ringkv.testing.etcd.PortClient.command;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.auth.rules.DeletedLives;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.nio.file.Path;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A backup is older than the cluster, and its restore lets no other owner of the name in. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class RestoredTenantsIT {
+    private final EmbeddedCluster cluster =
+            EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(1));
+
+    @AfterAll
+    void stop() {
+        cluster.close();
+    }
+
+    private String run(String words) {
+        return command(cluster, 0, words);
+    }
+
+    private DeletedLives livesOf(String name) {
+        return cluster.manager("n1").state().access().deleted(name);
+    }
+
+    /** Returns the time of the keyspace's last certificate. */
+    private long delete(String name, String options) {
+        run("keyspace delete --yes " + name + options);
+        return livesOf(name).lastMillis();
+    }
+
+    @Test
+    void theCertificatesThatAnAdminHasRefusedSinceTheBackupStayRefused(@TempDir Path backup) {
+        run("keyspace create off");
+        long former = delete("off", "");
+        run("keyspace create off");
+        run("keyspace accept-certificates off");
+        run("backup create " + backup);
+        run("keyspace accept-certificates off --off");
+        long owner = delete("off", " --keep-users");
+
+        run("keyspace restore off --from " + backup);
+
+        assertThat(livesOf("off").accepts(former)).isFalse();
+        assertThat(livesOf("off").accepts(owner)).isTrue();
+    }
+
+    @Test
+    void aCustomerThatHasReturnedSinceTheBackupStaysOut(@TempDir Path backups) {
+        run("keyspace create turns");
+        run("backup create " + backups.resolve("first"));
+        delete("turns", "");
+        run("keyspace create turns");
+        run("backup create " + backups.resolve("second"));
+        long second = delete("turns", "");
+        run("keyspace restore turns --from " + backups.resolve("first"));
+        long returned = delete("turns", "");
+
+        run("keyspace restore turns --from " + backups.resolve("second"));
+
+        assertThat(livesOf("turns").accepts(returned)).isFalse();
+        assertThat(livesOf("turns").accepts(second)).isTrue();
+    }
+}
