@@ -186,14 +186,25 @@ public record DeletedLives(List<DeletedKeyspace> lives) {
     }
 
     /**
-     * Whether the source knows when a tenant has ended of whom this cluster only had a mirror or a fenced keyspace, or
-     * has continued a copy.
+     * Whether the source knows when a tenant has ended of whom this cluster only had a mirror or a fenced keyspace, has
+     * continued a copy, or has kept one side of a forced promotion for longer.
      */
     private static boolean isDatedBy(KeyspaceContinuation source, DeletedKeyspace own) {
-        return (own.getWasMirror() || own.getAccepted())
-                && !isContinued(own, source)
+        return !isContinued(own, source)
                 && source.getEarlierList().stream().noneMatch(life -> life.getWallMillis() == own.getWallMillis())
-                && source.getEarlierList().stream().anyMatch(life -> shareAnId(own, life.getIdsList()));
+                && source.getEarlierList().stream()
+                        .filter(life -> shareAnId(own, life.getIdsList()))
+                        .anyMatch(life -> own.getWasMirror() || own.getAccepted() || hasOutlived(own, life, source));
+    }
+
+    /**
+     * Whether both sides took writes, and the source has given the name away first. Without its record, the time of the
+     * own side falls to whichever life follows, so the source must accept the certificates of that time.
+     */
+    private static boolean hasOutlived(DeletedKeyspace own, DeletedKeyspace theirs, KeyspaceContinuation source) {
+        return !theirs.getWasMirror()
+                && theirs.getWallMillis() < own.getWallMillis()
+                && KeyspaceRules.acceptsCertificate(source.getEarlierList(), own.getWallMillis());
     }
 
     private static boolean shareAnId(DeletedKeyspace life, List<Long> ids) {

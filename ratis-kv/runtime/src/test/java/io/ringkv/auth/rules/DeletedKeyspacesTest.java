@@ -7,6 +7,7 @@ import com.google.protobuf.TextFormat;
 import io.ringkv.common.Feature;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.Objects;
@@ -14,6 +15,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which access passes from a deleted keyspace to a later one. The life with the id N ends at the time 10 N. */
@@ -125,6 +127,37 @@ final class DeletedKeyspacesTest {
         change("name: 'shop' continue_keyspace { ids: 2 earlier { ids: 1 wall_millis: 20 } }");
 
         assertThat(accepted(3)).containsExactly(3L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'[100, 1]', 1", "1, '[100, 1]'"})
+    void theSideOfAForcedPromotionThatIsGivenUpTakesTheDateOfTheOther(String own, String theirs) {
+        change("name: 'shop' end_keyspace { ids: " + own + " wall_millis: 30 }");
+
+        change("name: 'shop' continue_keyspace { ids: 2 earlier { ids: " + theirs + " wall_millis: 10 } }");
+
+        assertThat(accepted(4)).containsExactly(2L, 3L, 4L);
+        assertThat(hasGrantIn("shop")).isFalse();
+        assertThat(policy.deleted("shop").lives())
+                .as("a certificate with the id of an accepted life would lead in")
+                .noneMatch(DeletedKeyspace::getAccepted);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "earlier { ids: 9 wall_millis: 10 }",
+                "earlier { ids: 1 wall_millis: 10 was_mirror: true }",
+                "earlier { ids: 1 wall_millis: 50 }",
+                "earlier { ids: 1 wall_millis: 10 } earlier { ids: 9 wall_millis: 50 }"
+            })
+    void aKeyspaceThatTookWritesKeepsItsDateUnlessTheSourceHasGivenThatTimeToItsTenant(String earlier) {
+        change("name: 'shop' end_keyspace { ids: [100, 1] wall_millis: 30 }");
+        end(4, "KEEP");
+
+        change("name: 'shop' continue_keyspace { ids: 2 " + earlier + " }");
+
+        assertThat(accepted(3)).isEmpty();
     }
 
     @Test

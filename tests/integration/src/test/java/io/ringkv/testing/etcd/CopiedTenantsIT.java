@@ -87,6 +87,20 @@ final class CopiedTenantsIT {
     }
 
     @Test
+    void theMirrorThatFollowsADrillAdmitsTheCustomerOfItsSource() {
+        String mirror = "keyspace mirror tried --once" + fromPrimary;
+        command(primary, 0, "keyspace create tried");
+        command(standby, 0, mirror);
+        command(standby, 0, "keyspace promote tried --force");
+        long handover = giveToNextCustomer(primary, "tried");
+
+        command(standby, 0, "keyspace delete --yes tried");
+        command(standby, 0, mirror);
+
+        assertThat(admittedIn(standby, "tried", handover)).isEqualTo("next");
+    }
+
+    @Test
     void acceptingAnotherCustomerNamesEachRightThatTheClusterLoses() {
         String mirror = "keyspace mirror granted --once" + fromPrimary;
         Keyspaces.of(primary.client())
