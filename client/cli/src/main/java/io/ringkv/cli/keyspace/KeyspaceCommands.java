@@ -291,7 +291,11 @@ public final class KeyspaceCommands {
         /** The keys are back without a manager, so its absence is reported and does not fail the restore. */
         private void resume(Backup backup, List<Long> ids) throws InterruptedException {
             try {
-                if (!ids.isEmpty()) {
+                if (lives().keepsLaterOwner(ids).get()) {
+                    warnings.add("The name " + name + " has been used again since the backup, and the users and"
+                            + " certificates of that owner were kept. So those of the backup's owner stay refused. To"
+                            + " give the keyspace back to that one, delete it, and restore it with --with-users.");
+                } else if (!ids.isEmpty()) {
                     lives().resume(ids, backup.users()).get();
                 } else if (lives().refusesCertificates().get()) {
                     warnings.add("The backup does not record which former keyspace " + name + " it holds, so their"

@@ -63,10 +63,10 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
                 return install;
             }
             return () -> {
-                Waits.result(lives().endReplaced(former.getId()));
+                Waits.result(lives().endReplaced(former));
                 warn(
                         "The name " + name()
-                                + " has been used again, and the empty keyspace may have been another owner's."
+                                + " has been used again, and its last keyspace may have been another owner's."
                                 + " So its certificates and grants have ended with its users. Issue those that are needed again.");
                 install.run();
             };

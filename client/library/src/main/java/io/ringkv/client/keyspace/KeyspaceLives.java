@@ -83,11 +83,7 @@ public final class KeyspaceLives {
     /** Ends the access to a keyspace. It must be deleted first, because this also ends its protection. */
     public CompletableFuture<?> end(KeyspaceRecord deleted, KeyspaceEnd.Users users) {
         if (areRecorded()) {
-            return change(AccessChange.newBuilder()
-                            .setEndKeyspace(KeyspaceEnd.newBuilder()
-                                    .addAllIds(idsOf(deleted))
-                                    .setUsers(users)
-                                    .setWasMirror(deleted.hasMirror() || KeyspaceMirrors.isFenced(deleted))))
+            return recordEnd(deleted, users)
                     .thenCompose(reply -> shutOutEarlierRules(deleted.getId(), reply.getAccessVersion()));
         }
         return !Feature.KEYSPACE_TENANTS.isActive(keyspace.calls().level()) || users == KeyspaceEnd.Users.KEEP
@@ -95,10 +91,17 @@ public final class KeyspaceLives {
                 : change(AccessChange.newBuilder().setDeleteKeyspace(true));
     }
 
-    /** Ends the access to an empty keyspace whose place a load has taken. The load must not have opened yet. */
-    public CompletableFuture<?> endReplaced(long id) {
+    private CompletableFuture<ChangeReply> recordEnd(KeyspaceRecord life, KeyspaceEnd.Users users) {
         return change(AccessChange.newBuilder()
-                        .setEndKeyspace(KeyspaceEnd.newBuilder().addIds(id)))
+                .setEndKeyspace(KeyspaceEnd.newBuilder()
+                        .addAllIds(idsOf(life))
+                        .setUsers(users)
+                        .setWasMirror(life.hasMirror() || KeyspaceMirrors.isFenced(life))));
+    }
+
+    /** Ends the access to an empty or deleted keyspace whose place a load has taken. The load must still be closed. */
+    public CompletableFuture<?> endReplaced(KeyspaceRecord former) {
+        return recordEnd(former, KeyspaceEnd.Users.DELETE_ONCE)
                 .thenCompose(reply -> keyspace.describe()
                         .thenCompose(load -> shutOutEarlierRules(load.getId(), reply.getAccessVersion())));
     }
@@ -206,13 +209,14 @@ public final class KeyspaceLives {
 
     /**
      * Whether the present keyspace may have another owner than the source of a load. That holds if the source was
-     * deleted here, or if the name has changed hands and an unrelated keyspace has users.
+     * deleted here, or if the name has changed hands and an unrelated keyspace has users. A deleted keyspace has an
+     * owner only if its users were kept.
      *
      * @param sourceIds empty if the source had another name, or does not record its {@linkplain #idsOf ids}
      */
     public CompletableFuture<Boolean> mayHaveOtherOwner(KeyspaceRecord present, List<Long> sourceIds) {
         if (!areRecorded() || present.getState() == KeyspaceRecord.State.DELETED) {
-            return CompletableFuture.completedFuture(false);
+            return keepsLaterOwner(sourceIds);
         }
         return rules().thenApply(rules -> {
             List<DeletedKeyspace> lives = KeyspaceRules.deleted(rules, keyspace.name());
@@ -221,6 +225,22 @@ public final class KeyspaceLives {
                             && Collections.disjoint(idsOf(present), sourceIds)
                             && KeyspaceRules.of(rules, keyspace.name()).getUsersCount() > 0);
         });
+    }
+
+    /** Whether the access to the source of a load has ended here, and an unrelated keyspace has left its users. */
+    public CompletableFuture<Boolean> keepsLaterOwner(List<Long> sourceIds) {
+        return areRecorded()
+                ? deleted().thenApply(lives -> keepsLaterOwner(lives, sourceIds))
+                : CompletableFuture.completedFuture(false);
+    }
+
+    static boolean keepsLaterOwner(List<DeletedKeyspace> lives, List<Long> ids) {
+        for (int at = lives.size() - 1; at >= 0 && lives.get(at).getUsersKept(); at--) {
+            if (Collections.disjoint(lives.get(at).getIdsList(), ids)) {
+                return indexOfEnd(lives.subList(0, at), ids) >= 0;
+            }
+        }
+        return false;
     }
 
     /**

@@ -51,4 +51,19 @@ final class KeyspaceLivesTest {
                 .as(name)
                 .isEqualTo(lives(expected));
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "5 6ak, true",
+        "5 6ak 75ak, true",
+        "5 6, false",
+        "1 5ak, false",
+        "5k, false",
+        "1 5ak 6ak, false",
+        "5a 6 75ak, false",
+        "1 2ak, false"
+    })
+    void keptUsersAreALaterOwnersOnlyIfTheRestoredKeyspaceHasLostItsAccess(String present, boolean expected) {
+        assertThat(KeyspaceLives.keepsLaterOwner(lives(present), RESTORED)).isEqualTo(expected);
+    }
 }

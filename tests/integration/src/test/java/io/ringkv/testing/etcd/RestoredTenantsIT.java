@@ -69,4 +69,22 @@ final class RestoredTenantsIT {
         assertThat(livesOf("turns").accepts(returned)).isFalse();
         assertThat(livesOf("turns").accepts(second)).isTrue();
     }
+
+    @Test
+    void keptUsersOfALaterOwnerNeverShareTheKeyspaceWithThoseOfTheBackup(@TempDir Path backup) {
+        run("keyspace create kept");
+        run("backup create " + backup);
+        long first = delete("kept", "");
+        run("keyspace create kept");
+        long second = delete("kept", " --keep-users");
+
+        assertThat(run("keyspace restore kept --from " + backup)).contains("restore it with --with-users");
+        assertThat(livesOf("kept").accepts(first)).isFalse();
+        assertThat(livesOf("kept").accepts(second)).isTrue();
+
+        delete("kept", " --keep-users");
+        assertThat(run("keyspace restore kept --with-users --from " + backup)).contains("grants have ended");
+        assertThat(livesOf("kept").accepts(first)).isTrue();
+        assertThat(livesOf("kept").accepts(second)).isFalse();
+    }
 }
