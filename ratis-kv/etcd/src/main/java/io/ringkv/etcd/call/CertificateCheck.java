@@ -5,6 +5,7 @@ import io.ringkv.auth.rules.Claim;
 import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.keyspace.KeyspaceReads;
+import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -12,6 +13,7 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,19 +28,21 @@ import org.jspecify.annotations.Nullable;
 final class CertificateCheck {
     private final KeyspaceAccess access;
     private final CertificateScope scope;
+    private final IntSupplier level;
 
     /** A future runs its dependents in reverse order, and the requests of a stream must keep theirs. */
     private final Queue<CompletableFuture<Boolean>> waiting = new ArrayDeque<>();
 
     private @Nullable CompletableFuture<?> result;
 
-    private CertificateCheck(KeyspaceAccess access, CertificateScope scope) {
+    private CertificateCheck(KeyspaceAccess access, CertificateScope scope, IntSupplier level) {
         this.access = access;
         this.scope = scope;
+        this.level = level;
     }
 
     /** Returns null if the call needs no check. */
-    static @Nullable CertificateCheck of(KeyspaceAccess access) {
+    static @Nullable CertificateCheck of(KeyspaceAccess access, RemoteKeyspace keyspace) {
         Claim claim = access.caller().claim();
         if (claim.kind() != Claim.Kind.CERTIFICATE) {
             return null;
@@ -49,7 +53,7 @@ final class CertificateCheck {
         boolean isNeeded = !scope.equals(client.checkedScope())
                 && (!client.peer().keyspaceIds().isEmpty()
                         || client.policy().isTenantOf(claim.user(), access.keyspace()));
-        return isNeeded ? new CertificateCheck(access, scope) : null;
+        return isNeeded ? new CertificateCheck(access, scope, keyspace::level) : null;
     }
 
     /**
@@ -91,7 +95,7 @@ final class CertificateCheck {
             if (acceptedIds(keyspace).noneMatch(peer.keyspaceIds()::contains)) {
                 throw access.refusedCertificate("is bound to the id of another keyspace than " + scope.keyspace());
             }
-        } else if (peer.issuedMillis() > KeyspaceMirrors.ownedUntilMillis(keyspace)) {
+        } else if (peer.issuedMillis() > KeyspaceMirrors.ownedUntilMillis(keyspace, level.getAsInt())) {
             throw refusalOfLater(keyspace);
         }
         if (keyspace.getState() == KeyspaceRecord.State.OPEN) {
@@ -111,7 +115,11 @@ final class CertificateCheck {
     }
 
     private RuntimeException refusalOfLater(KeyspaceRecord keyspace) {
-        if (!keyspace.hasMirror()) {
+        if (!keyspace.hasMirror() && keyspace.getFencedWallMillis() == 0) {
+            return access.refusedCertificate("may have been issued after the keyspace " + scope.keyspace()
+                    + " was fenced, because that fence has no date; use the cluster that has taken over, or get one"
+                    + " with ringkv tls issue --keyspace-id");
+        } else if (!keyspace.hasMirror()) {
             return access.refusedCertificate("was issued after the keyspace " + scope.keyspace()
                     + " was fenced; use the cluster that has taken over");
         }
