@@ -7,9 +7,10 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.User;
-import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.SavedKeyspaces;
 import io.ringkv.rpc.support.Secrets;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -121,13 +123,9 @@ public final class Backup {
         return content.knowsAllLeases();
     }
 
-    /** The fences that a keyspace which took writes in this state has got since, as far as its archive knows. */
-    List<KeyspaceAlarm> laterFences(Manifest.Keyspace file) {
-        return file.saved().hasMirror()
-                        || !KeyspaceMirrors.fencesAmong(file.saved().getAlarmsList())
-                                .isEmpty()
-                ? List.of()
-                : content.lastFences(file.name());
+    /** See {@link SavedKeyspaces#laterFences}. */
+    List<KeyspaceAlarm> laterFences(Manifest.Keyspace file, Predicate<SavedKeyspace> isOwnMirror) {
+        return SavedKeyspaces.laterFences(file.saved(), content.laterRecords(file.name()), isOwnMirror);
     }
 
     /** A warning if the backup or archive cannot tell what has become of the keyspaces of this state. */

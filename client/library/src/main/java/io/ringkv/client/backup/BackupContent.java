@@ -1,7 +1,7 @@
 package io.ringkv.client.backup;
 
 import io.ringkv.rpc.Entry;
-import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.SavedKeyspace;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
@@ -40,8 +40,8 @@ public interface BackupContent {
         return true;
     }
 
-    /** The fences that a keyspace had when the archive last saw it, which may be after this state. */
-    default List<KeyspaceAlarm> lastFences(String keyspace) {
+    /** The records that the archive has of a keyspace after this state, oldest first. A mirror has only its source. */
+    default List<SavedKeyspace> laterRecords(String keyspace) {
         return List.of();
     }
 

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Reads, loads and deletes a whole keyspace, for backups and imports. The methods block. Leases travel as entries
@@ -230,7 +231,7 @@ public final class KeyspaceCopy {
             });
         };
         Instant now = Instant.now();
-        SavedKeyspace saved = withLaterFences(backup, file, missing);
+        SavedKeyspace saved = withLaterFences(backup, file, cluster, missing);
         KeyspaceAdminOp.Create create = SavedKeyspaces.restoring(
                         SavedKeyspaces.returning(saved, file.name(), cluster, calls.name()),
                         file.revision(),
@@ -254,12 +255,15 @@ public final class KeyspaceCopy {
     }
 
     /** Under its own name, the keyspace would otherwise take writes beside its successor. */
-    private SavedKeyspace withLaterFences(Backup backup, Manifest.Keyspace file, Consumer<String> missing) {
-        List<KeyspaceAlarm> fences = file.name().equals(calls.name()) ? backup.laterFences(file) : List.of();
+    private SavedKeyspace withLaterFences(
+            Backup backup, Manifest.Keyspace file, ShardMap cluster, Consumer<String> missing) {
+        Predicate<SavedKeyspace> isOwnMirror = saved -> SavedKeyspaces.replacesSource(saved, cluster, calls.name());
+        if (!file.name().equals(calls.name())) {
+            return file.saved();
+        }
+        List<KeyspaceAlarm> fences = backup.laterFences(file, isOwnMirror);
         if (fences.isEmpty()) {
-            backup.unknownEnd()
-                    .filter(warning -> file.name().equals(calls.name()))
-                    .ifPresent(missing);
+            backup.unknownEnd().ifPresent(missing);
             return file.saved();
         }
         missing.accept("Keyspace " + file.name()

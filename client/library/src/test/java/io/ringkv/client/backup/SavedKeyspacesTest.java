@@ -7,12 +7,16 @@ import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.SavedKeyspaces;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class SavedKeyspacesTest {
+    private static final String OWN_MIRROR = "mirror { source { id: 1 } } lineage { epoch: 3 }";
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             alarms { member: 1 } | alarms { member: 1 }                 | alarms { member: 1 }
@@ -28,14 +32,29 @@ final class SavedKeyspacesTest {
 
     @Test
     void aKeyspaceThatHasBecomeAMirrorCountsAsFencedByItsSource() throws Exception {
-        List<KeyspaceAlarm> fences = SavedKeyspaces.fencesAfter(List.of(), parse("mirror { } lineage { epoch: 5 }"));
+        String mirror = "mirror { } lineage { epoch: 5 }";
 
-        assertThat(fences).map(KeyspaceMirrors::tagOf).containsExactly(5);
-        assertThat(SavedKeyspaces.fencesAfter(fences, parse("mirror { } lineage { epoch: 6 }")))
-                .isEqualTo(fences);
-        assertThat(SavedKeyspaces.fencesAfter(fences, parse("")))
-                .as("after the way back")
-                .isEmpty();
+        assertThat(laterTags("", mirror)).containsExactly(5);
+        assertThat(laterTags("", mirror, "mirror { } lineage { epoch: 6 }")).containsExactly(5);
+        assertThat(laterTags("", mirror, "")).as("after the way back").isEmpty();
+    }
+
+    @Test
+    void aMirrorOfTheRestoredKeyspaceShowsNoSuccessor() throws Exception {
+        assertThat(laterTags("", OWN_MIRROR)).as("from a point of level 6").isEmpty();
+        assertThat(laterTags("", "mirror { }", OWN_MIRROR)).isEmpty();
+    }
+
+    /** The tags of the fences that a saved keyspace gets in the place with the id 1. */
+    private static List<Integer> laterTags(String saved, String... later) throws TextFormat.ParseException {
+        List<SavedKeyspace> records = new ArrayList<>();
+        for (String text : later) {
+            records.add(parse(text));
+        }
+        Predicate<SavedKeyspace> isOwnMirror =
+                each -> each.getMirror().getSource().getId() == 1;
+        List<KeyspaceAlarm> fences = SavedKeyspaces.laterFences(parse(saved), records, isOwnMirror);
+        return fences.stream().map(KeyspaceMirrors::tagOf).toList();
     }
 
     private static SavedKeyspace parse(String text) throws TextFormat.ParseException {

@@ -12,6 +12,7 @@ import io.ringkv.rpc.SavedKeyspace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * What a backup holds of a keyspace's record, and how a restore brings that back. For RingKV's own servers and tools;
@@ -83,20 +84,38 @@ public final class SavedKeyspaces {
     }
 
     /**
-     * The fences that count for a keyspace which took writes, once a later record is known. If it has become a mirror,
-     * it has lost its fence, but its source has taken over from it. That source's epoch has the tag of the fence.
+     * The fences that a restored keyspace gets because another one has taken over since it was saved. If it has become a
+     * mirror, it has lost its fence, but that mirror's source has taken over. That source's epoch has the tag of the
+     * fence.
      *
-     * @param before those that counted until that record
+     * @param later the records that follow the saved one in its archive, oldest first
+     * @param isOwnMirror whether a record is that of a mirror whose source the restored keyspace replaces. Such a mirror
+     *     shows that no other keyspace took the writes
      */
-    public static List<KeyspaceAlarm> fencesAfter(List<KeyspaceAlarm> before, SavedKeyspace later) {
-        if (!later.hasMirror()) {
-            return KeyspaceMirrors.fencesAmong(later.getAlarmsList());
+    public static List<KeyspaceAlarm> laterFences(
+            SavedKeyspace saved, List<SavedKeyspace> later, Predicate<SavedKeyspace> isOwnMirror) {
+        List<KeyspaceAlarm> fences = List.of();
+        if (saved.hasMirror()
+                || !KeyspaceMirrors.fencesAmong(saved.getAlarmsList()).isEmpty()) {
+            return fences;
         }
-        int tag = (int) Math.max(1, later.getLineage().getEpoch() % KeyspaceMirrors.TAG_LIMIT);
-        return before.isEmpty()
-                ? List.of(KeyspaceMirrors.alarmOf(KeyspaceMirrors.fenceOf(
-                        KeyspaceMirror.newBuilder().setTag(tag).build())))
-                : before;
+        for (SavedKeyspace each : later) {
+            if (isOwnMirror.test(each)) {
+                fences = List.of();
+            } else if (each.hasMirror()) {
+                fences = fences.isEmpty() ? List.of(fenceBefore(each.getLineage())) : fences;
+            } else {
+                fences = KeyspaceMirrors.fencesAmong(each.getAlarmsList());
+            }
+        }
+        return fences;
+    }
+
+    /** The fence of the promotion that has started the epoch of a lineage. */
+    private static KeyspaceAlarm fenceBefore(KeyspaceLineage successor) {
+        int tag = (int) Math.max(1, successor.getEpoch() % KeyspaceMirrors.TAG_LIMIT);
+        return KeyspaceMirrors.alarmOf(
+                KeyspaceMirrors.fenceOf(KeyspaceMirror.newBuilder().setTag(tag).build()));
     }
 
     /**
@@ -121,7 +140,8 @@ public final class SavedKeyspaces {
                 .build();
     }
 
-    private static boolean replacesSource(SavedKeyspace saved, ShardMap cluster, String name) {
+    /** Whether a record is that of a mirror of the keyspace with this name in this cluster. */
+    public static boolean replacesSource(SavedKeyspace saved, ShardMap cluster, String name) {
         return saved.getMirror().getSource().getId() == KeyspaceMirrors.idOf(cluster, name);
     }
 

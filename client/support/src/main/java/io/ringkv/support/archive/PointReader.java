@@ -22,7 +22,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
-import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Lineages;
@@ -64,7 +64,7 @@ final class PointReader implements BackupContent {
     private final Manifest latest;
     private Manifest manifest;
     private AccessRules users = AccessRules.getDefaultInstance();
-    private final Map<String, List<KeyspaceAlarm>> lastFences = new HashMap<>();
+    private final ListMultimap<String, SavedKeyspace> laterRecords = ArrayListMultimap.create();
     /** The newest point if it is after this one and cannot be read. */
     private @Nullable Path unreadableEnd;
 
@@ -103,7 +103,7 @@ final class PointReader implements BackupContent {
             if (scope == Scope.CLUSTER) {
                 addLaterDeletions(number);
             }
-            readLastFences(number);
+            readLaterRecords(number);
             sortChanges(Math.max(point.getLastSegment(), isBetweenPoints ? archive.last(Kind.SEGMENT) : 0), progress);
             progress.begin(
                     "Checking",
@@ -121,7 +121,7 @@ final class PointReader implements BackupContent {
     }
 
     /** Follows each keyspace through the later points, also into the keyspaces of its name that continue it. */
-    private void readLastFences(int number) {
+    private void readLaterRecords(int number) {
         Map<String, ArchiveRecord.Part> keyspaces = point.getPartsList().stream()
                 .filter(part -> !part.getSource().getKeyspace().isEmpty())
                 .collect(Collectors.toMap(part -> part.getSource().getKeyspace(), part -> part));
@@ -130,10 +130,22 @@ final class PointReader implements BackupContent {
                 .mapToObj(later -> noting(later, archive.intactPoint(later)))
                 .flatMap(later -> later.stream().flatMap(each -> each.getPartsList().stream()))
                 .filter(part -> isContinuedBy(keyspaces.get(part.getSource().getKeyspace()), part))
-                .forEach(part -> {
-                    String name = part.getSource().getKeyspace();
-                    lastFences.put(name, SavedKeyspaces.fencesAfter(lastFences(name), part.getSaved()));
-                });
+                .forEach(this::addLaterRecord);
+    }
+
+    /** Keeps only changes, and the progress of a mirror is none, so that the memory does not grow with the points. */
+    private void addLaterRecord(ArchiveRecord.Part part) {
+        SavedKeyspace saved = part.getSaved();
+        if (saved.hasMirror()) {
+            KeyspaceMirror.Source source = saved.getMirror().getSource();
+            saved = saved.toBuilder()
+                    .setMirror(KeyspaceMirror.newBuilder().setSource(source))
+                    .build();
+        }
+        List<SavedKeyspace> known = laterRecords.get(part.getSource().getKeyspace());
+        if (known.isEmpty() || !known.get(known.size() - 1).equals(saved)) {
+            known.add(saved);
+        }
     }
 
     /** Passes on what was read of a later point. The newest one knows all that those before it do. */
@@ -159,8 +171,8 @@ final class PointReader implements BackupContent {
     }
 
     @Override
-    public List<KeyspaceAlarm> lastFences(String keyspace) {
-        return lastFences.getOrDefault(keyspace, List.of());
+    public List<SavedKeyspace> laterRecords(String keyspace) {
+        return List.copyOf(laterRecords.get(keyspace));
     }
 
     private boolean hasSameSources(ArchiveRecord.Point later) {
