@@ -254,11 +254,11 @@ public final class KeyspaceCopy {
         return open(copy.replace(former, source, create, List.of(), whileClosed), file.limits(), openMillis);
     }
 
-    /** Under its own name, the keyspace would otherwise take writes beside its successor. */
+    /** Under its own name or in its source's place, the keyspace would otherwise take writes beside its successor. */
     private SavedKeyspace withLaterFences(
             Backup backup, Manifest.Keyspace file, ShardMap cluster, Consumer<String> missing) {
         Predicate<SavedKeyspace> isOwnMirror = saved -> SavedKeyspaces.replacesSource(saved, cluster, calls.name());
-        if (!file.name().equals(calls.name())) {
+        if (!file.name().equals(calls.name()) && !isOwnMirror.test(file.saved())) {
             return file.saved();
         }
         List<KeyspaceAlarm> fences = backup.laterFences(file, isOwnMirror);
@@ -266,12 +266,17 @@ public final class KeyspaceCopy {
             backup.unknownEnd().ifPresent(missing);
             return file.saved();
         }
-        missing.accept("Keyspace " + file.name()
+        missing.accept("Keyspace " + calls.name()
                 + " was fenced after this point, because another one has taken over from it, so it"
-                + " gets that fence too. Restore it under another name to get one that takes writes.");
+                + " gets that fence too. Restore it under another name to get one that takes writes. If its successor"
+                + " will never serve, run ringkv keyspace set " + calls.name() + " --lift-fence.");
+        // The name may have changed hands since a mirror was last equal to its source.
+        long ownedMillis = file.saved().hasMirror()
+                ? Math.max(0, file.saved().getMirror().getBeat().getEqualWallMillis())
+                : backup.manifest().created().toEpochMilli();
         return file.saved().toBuilder()
                 .addAllAlarms(fences)
-                .setFencedWallMillis(backup.manifest().created().toEpochMilli())
+                .setFencedWallMillis(ownedMillis)
                 .build();
     }
 

@@ -45,6 +45,24 @@ final class SavedKeyspacesTest {
         assertThat(laterTags("", "mirror { }", OWN_MIRROR)).isEmpty();
     }
 
+    @Test
+    void aMirrorThatReplacesItsSourceGetsTheFenceOfItsOwnPromotion() throws Exception {
+        String promoted = "lineage { epoch: 5 }";
+
+        assertThat(laterTags(OWN_MIRROR, OWN_MIRROR)).isEmpty();
+        assertThat(laterTags(OWN_MIRROR, promoted)).containsExactly(5);
+        assertThat(laterTags(OWN_MIRROR, promoted, "lineage { epoch: 0 }"))
+                .as("after a restore of the successor")
+                .containsExactly(5);
+        assertThat(laterTags("", OWN_MIRROR, promoted)).as("from level 6").containsExactly(5);
+        assertThat(laterTags(OWN_MIRROR, promoted, OWN_MIRROR))
+                .as("after a drill, or the way back")
+                .isEmpty();
+        assertThat(laterTags("mirror { source { id: 2 } }", promoted))
+                .as("it stays a mirror")
+                .isEmpty();
+    }
+
     /** The tags of the fences that a saved keyspace gets in the place with the id 1. */
     private static List<Integer> laterTags(String saved, String... later) throws TextFormat.ParseException {
         List<SavedKeyspace> records = new ArrayList<>();

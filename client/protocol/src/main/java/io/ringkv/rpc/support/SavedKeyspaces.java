@@ -75,7 +75,7 @@ public final class SavedKeyspaces {
                     .clearMirror()
                     .clearAlarms()
                     .addAllAlarms(saved.getAlarmsList().stream()
-                            .filter(alarm -> KeyspaceMirrors.tagOf(alarm) == 0)
+                            .filter(alarm -> KeyspaceMirrors.tagOf(alarm) == 0 || replacesSource(saved, cluster, name))
                             .toList());
         } else if (replacesSource(saved, cluster, name)) {
             returning.clearMirror();
@@ -84,25 +84,27 @@ public final class SavedKeyspaces {
     }
 
     /**
-     * The fences that a restored keyspace gets because another one has taken over since it was saved. If it has become a
-     * mirror, it has lost its fence, but that mirror's source has taken over. That source's epoch has the tag of the
-     * fence.
+     * The fences that a restored keyspace gets because another one has taken over since it was saved. If it has become
+     * a mirror, it has lost its fence, but that mirror's source has taken over. So has its own mirror, if that was
+     * promoted. The successor's epoch has the tag of the fence.
      *
      * @param later the records that follow the saved one in its archive, oldest first
-     * @param isOwnMirror whether a record is that of a mirror whose source the restored keyspace replaces. Such a mirror
-     *     shows that no other keyspace took the writes
+     * @param isOwnMirror whether a record is that of a mirror whose source the restored keyspace replaces. Such a
+     *     mirror shows that no other keyspace took the writes
      */
     public static List<KeyspaceAlarm> laterFences(
             SavedKeyspace saved, List<SavedKeyspace> later, Predicate<SavedKeyspace> isOwnMirror) {
         List<KeyspaceAlarm> fences = List.of();
-        if (saved.hasMirror()
+        boolean isOfStandby = isOwnMirror.test(saved);
+        if ((saved.hasMirror() && !isOfStandby)
                 || !KeyspaceMirrors.fencesAmong(saved.getAlarmsList()).isEmpty()) {
             return fences;
         }
         for (SavedKeyspace each : later) {
             if (isOwnMirror.test(each)) {
+                isOfStandby = true;
                 fences = List.of();
-            } else if (each.hasMirror()) {
+            } else if (each.hasMirror() || (isOfStandby && each.hasLineage())) {
                 fences = fences.isEmpty() ? List.of(fenceBefore(each.getLineage())) : fences;
             } else {
                 fences = KeyspaceMirrors.fencesAmong(each.getAlarmsList());

@@ -14,6 +14,7 @@ import io.ringkv.client.backup.Users;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.file.SortedSpool;
 import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.support.archive.Archive;
 import io.ringkv.support.archive.PointChoice;
@@ -162,6 +163,25 @@ final class CopiedTenantsIT {
         DeletedLives lives = new Policy(first.users()).deleted("archived");
         assertThat(lives.accepts(handover)).isTrue();
         assertThat(lives.accepts(handover + 1)).isFalse();
+    }
+
+    @Test
+    void theArchiveOfAStandbyRestoresNoWriterBesideThePromotedMirror(@TempDir Path archive) {
+        command(primary, 0, "keyspace create switched");
+        command(standby, 0, "keyspace mirror switched --once" + fromPrimary);
+        command(standby, 0, "backup follow --once " + archive);
+        command(standby, 0, "keyspace promote switched" + fromPrimary);
+        command(standby, 0, "backup follow --once " + archive);
+        command(primary, 0, "keyspace delete --yes switched");
+        String from = " --from " + archive + " --at "
+                + Archive.open(archive).list().get(0).time();
+
+        assertThat(command(primary, 1, "keyspace restore switched" + from))
+                .contains("was fenced after this point", "ringkv keyspace set switched --lift-fence");
+
+        assertThat(KeyspaceMirrors.stateOf(RunningMirror.describe(primary, "switched")))
+                .isEqualTo("FENCED");
+        command(primary, 0, "keyspace mirror switched --once" + fromStandby);
     }
 
     @Test

@@ -303,6 +303,25 @@ final class KeyspaceStateIT {
     }
 
     @Test
+    void aMirrorOfAnotherNameGetsTheFenceOfItsPromotionInPlaceOfItsSource() {
+        Path archive = directory.resolve("twin");
+        command(cluster, 0, "keyspace create main");
+        command(cluster, 0, "keyspace mirror twin --once --source main --from-cluster " + cluster.endpoints());
+        String before =
+                command(cluster, 0, "backup follow --once " + archive).replaceFirst("(?s).*Point 1 at (\\S+).*", "$1");
+        command(cluster, 0, "keyspace promote twin");
+        command(cluster, 0, "backup follow --once " + archive);
+        command(cluster, 0, "keyspace delete main --yes");
+
+        assertThat(command(cluster, 1, "keyspace restore main --source twin --from " + archive + " --at " + before))
+                .contains("ringkv keyspace set main --lift-fence");
+        assertThat(KeyspaceMirrors.stateOf(describe(cluster, "main"))).isEqualTo("FENCED");
+
+        command(cluster, 0, "keyspace set main --lift-fence");
+        write(cluster, "main", "txn { then { put { key: 'c' } } }");
+    }
+
+    @Test
     void aRestoreSaysThatADamagedLaterPointMayHaveAFence() throws IOException {
         Path archive = directory.resolve("torn");
         command(cluster, 0, "keyspace create torn");
