@@ -23,6 +23,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.ListText;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.BootstrapReply;
 import io.ringkv.rpc.BootstrapRequest;
@@ -68,6 +69,7 @@ public final class BootstrapCommand extends RingKvTask {
 
     private static final Duration STATUS_WAIT = Duration.ofSeconds(10);
     private static final int CHANNELS_MAX = 8;
+    private static final int NAMED_MAX = 20;
 
     @Option(
             names = "--managers",
@@ -118,6 +120,11 @@ public final class BootstrapCommand extends RingKvTask {
             names = "--allow-missing-mirrors",
             description = "Exit with 0 although the backup lacks mirrors that were closed for a copy of their source.")
     private boolean allowsMissingMirrors;
+
+    @Option(
+            names = "--allow-later-fences",
+            description = "Exit with 0 although keyspaces get a fence that the archive shows after the restored point.")
+    private boolean allowsLaterFences;
 
     @Mixin
     private final AtOption at = new AtOption();
@@ -202,6 +209,13 @@ public final class BootstrapCommand extends RingKvTask {
     private List<String> missingIn(Backup backup) {
         List<String> missing = new ArrayList<>();
         backup.unknownEnd().ifPresent(missing::add);
+        List<String> fenced = backup.fencedLater();
+        if (!fenced.isEmpty() && !allowsLaterFences) {
+            missing.add("These keyspaces were fenced after this point, and take no writes: "
+                    + ListText.firstOf(fenced, NAMED_MAX)
+                    + ". If a successor will never serve, run ringkv keyspace set NAME --lift-fence. To accept the"
+                    + " fences, repeat the command with --allow-later-fences.");
+        }
         List<String> mirrors = backup.manifest().closedMirrors();
         if (!mirrors.isEmpty() && !allowsMissingMirrors) {
             missing.add("The cluster lacks these mirrors: " + String.join(", ", mirrors)

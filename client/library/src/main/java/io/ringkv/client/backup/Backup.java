@@ -128,6 +128,14 @@ public final class Backup {
         return SavedKeyspaces.laterFences(file.saved(), content.laterRecords(file.name()), isOwnMirror);
     }
 
+    /** The keyspaces that get a later fence in a restore of the whole cluster. No mirror has followed a new cluster. */
+    public List<String> fencedLater() {
+        return manifest().keyspaces().stream()
+                .filter(file -> !laterFences(file, saved -> false).isEmpty())
+                .map(Manifest.Keyspace::name)
+                .toList();
+    }
+
     /** A warning if the backup or archive cannot tell what has become of the keyspaces of this state. */
     public Optional<String> unknownEnd() {
         if (manifest().lacksKeyspaceRecords() || content.latest().lacksKeyspaceRecords()) {

@@ -12,6 +12,7 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.Feature;
+import io.ringkv.common.file.SortedSpool;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
@@ -21,6 +22,8 @@ import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.Lineages;
 import io.ringkv.rpc.support.SavedKeyspaces;
+import io.ringkv.support.archive.Archive;
+import io.ringkv.support.archive.PointChoice;
 import io.ringkv.support.restore.Restore;
 import io.ringkv.testing.cluster.CommandOutput;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -29,6 +32,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -240,6 +244,36 @@ final class KeyspaceStateIT {
                         .contains("unknown whether a keyspace was fenced");
             }
             assertThat(describe(restored, "fenced").getKeys()).isOne();
+        }
+    }
+
+    @Test
+    void theRestoreOfAClusterFailsIfItAddsALaterFence(@TempDir Path spool) {
+        Path archive = directory.resolve("switched");
+        command(cluster, 0, "keyspace create switched");
+        command(cluster, 0, "backup follow --once " + archive);
+        command(cluster, 0, "keyspace mirror next --once --source switched --from-cluster " + cluster.endpoints());
+        command(cluster, 0, "keyspace promote next");
+        command(cluster, 0, "backup follow --once " + archive);
+        Instant before = Archive.open(archive).list().get(0).time();
+        Backup backup = new PointChoice(before, "", 0).check(archive, SortedSpool.Disk.of(spool), Progress.NONE);
+        backup.release();
+        try (EmbeddedCluster restored = EmbeddedCluster.startForRestore(
+                EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(1),
+                backup.manifest().id(),
+                backup.manifest().restoreRevision())) {
+            List<Object> words = new ArrayList<>(List.of("cluster", "bootstrap", "--servers=1", "--at=" + before));
+            words.add("--restore=" + archive);
+            words.add("--managers=" + restored.manager("m1").self().clientAddress());
+            for (String run : List.of("the restore", "a repetition")) {
+                assertThat(CommandOutput.of(words.toArray()).exitsWith(1).err())
+                        .as(run)
+                        .contains("take no writes: switched.");
+            }
+            assertThat(KeyspaceMirrors.stateOf(describe(restored, "switched"))).isEqualTo("FENCED");
+
+            words.add("--allow-later-fences");
+            CommandOutput.of(words.toArray()).exitsWith(0);
         }
     }
 
