@@ -134,7 +134,7 @@ final class KeyspaceUndeletion {
             reached = ChangeCursor.after(read(start, false));
         }
         KeyspaceRecord sizes = Deletion.await(keyspace.describe());
-        UndoRoom.checkWritable(sizes);
+        UndoRoom.checkWritable(sizes, step);
         if (!UndoRoom.atMost(sizes).fits(sizes)) {
             KeyspaceUndeletion trial =
                     new KeyspaceUndeletion(calls, keyspace.timeout(), step, true, (key, outcome) -> {});

@@ -1,11 +1,15 @@
 package io.ringkv.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.DeletionStep;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.KeyspaceMirrors;
+import java.util.HexFormat;
 
 /**
  * What an undo adds to a keyspace, and whether the keyspace takes that. Pure.
@@ -84,10 +88,10 @@ record UndoRoom(long dataBytes, long historyBytes) {
                 .build();
     }
 
-    /** Throws what the first write would, so that a dry run has the same verdict. */
-    static void checkWritable(KeyspaceRecord keyspace) {
-        if (keyspace.hasMirror()) {
-            throw RingKvException.fromWire(ErrorCode.KEYSPACE_MIRRORED.number(), "", 0);
+    /** Throws the code that the first write would, so that a dry run has the same verdict. */
+    static void checkWritable(KeyspaceRecord keyspace, DeletionStep deletion) {
+        if (keyspace.hasMirror() || KeyspaceMirrors.isFenced(keyspace)) {
+            throw movedAway(keyspace, deletion);
         } else if (keyspace.getAlarmsList().stream().anyMatch(KeyspaceAlarm::getCorrupt)) {
             throw RingKvException.fromWire(ErrorCode.KEYSPACE_CORRUPT.number(), "", 0);
         } else if (keyspace.getAlarmsCount() > 0) {
@@ -97,6 +101,30 @@ record UndoRoom(long dataBytes, long historyBytes) {
                     .advice("Run etcdctl alarm disarm, and repeat the command")
                     .build();
         }
+    }
+
+    /** A mirror copies the history, but not the records of bulk deletions. */
+    private static RingKvException movedAway(KeyspaceRecord keyspace, DeletionStep deletion) {
+        // No argument can have a zero byte. The shell ends the start there, so both bounds only widen the range.
+        String end = deletion.getEnd().isEmpty()
+                ? "--from-key"
+                : forShell(deletion.getEnd()).replace("\\x00", "\\x01");
+        boolean isMirror = keyspace.hasMirror();
+        return RingKvException.builder(isMirror ? ErrorCode.KEYSPACE_MIRRORED : ErrorCode.KEYSPACE_CORRUPT)
+                .sentence("Nothing was restored, because the keyspace " + keyspace.getName() + " is "
+                        + (isMirror ? "a mirror" : "fenced") + ", and its successor has no record of the deletion")
+                .advice("In the successor, read the keys with etcdctl get " + forShell(deletion.getStart()) + " " + end
+                        + " --rev " + (deletion.getKeyspaceRevision() - 1)
+                        + ", and write them with etcdctl put; docs/operate/undo.md has a script for that")
+                .build();
+    }
+
+    private static String forShell(ByteString key) {
+        String text = key.toStringUtf8();
+        if (text.matches("([\\w/][\\w/.:-]*)?")) {
+            return "'" + text + "'";
+        }
+        return "$'" + HexFormat.of().withPrefix("\\x").formatHex(key.toByteArray()) + "'";
     }
 
     private static String size(long bytes) {

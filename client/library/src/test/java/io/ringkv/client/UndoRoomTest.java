@@ -3,8 +3,11 @@ package io.ringkv.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
+import io.ringkv.rpc.DeletionStep;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,7 +40,23 @@ final class UndoRoomTest {
                 .addAlarms(KeyspaceAlarm.newBuilder().setCorrupt(isCorrupt))
                 .build();
 
-        assertThatThrownBy(() -> UndoRoom.checkWritable(alarmed)).hasMessageStartingWith(code);
+        assertThatThrownBy(() -> UndoRoom.checkWritable(alarmed, DeletionStep.getDefaultInstance()))
+                .hasMessageStartingWith(code);
+    }
+
+    @Test
+    void aKeyspaceThatHasMovedNamesTheCommandThatReadsTheKeysInItsSuccessor() {
+        KeyspaceRecord mirror = keyspace(0, GIB).toBuilder()
+                .setMirror(KeyspaceMirror.getDefaultInstance())
+                .build();
+        DeletionStep.Builder deletion =
+                DeletionStep.newBuilder().setKeyspaceRevision(5).setStart(ByteString.copyFromUtf8("a'"));
+
+        assertThatThrownBy(() -> UndoRoom.checkWritable(mirror, deletion.build()))
+                .hasMessageContainingAll("KEYSPACE_MIRRORED", "etcdctl get $'\\x61\\x27' --from-key --rev 4,");
+        deletion.setStart(ByteString.copyFromUtf8("a/")).setEnd(ByteString.copyFrom(new byte[] {'b', 0}));
+        assertThatThrownBy(() -> UndoRoom.checkWritable(mirror, deletion.build()))
+                .hasMessageContaining("etcdctl get 'a/' $'\\x62\\x01' --rev 4,");
     }
 
     @Test

@@ -11,6 +11,8 @@ import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Deletion;
 import io.ringkv.client.Deletion.Outcome;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
@@ -87,7 +89,9 @@ public final class UndeleteCommand extends WriteCommand {
         if (list || (id == null && prefix == null)) {
             Bytes keys = arguments().bytes(Objects.requireNonNullElse(prefix, ""));
             DeletionList.print(
-                    Deletion.list(client, keys, Objects.requireNonNullElse(since, LISTED_AGE), timeout()), console);
+                    Deletion.list(client, keys, Objects.requireNonNullElse(since, LISTED_AGE), timeout()),
+                    () -> KeyspaceCopy.list(Shards.of(client), timeout()),
+                    console);
             return 0;
         }
         Deletion deletion = find(client);

@@ -12,8 +12,10 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.Feature;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.file.SortedSpool;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.wire.DeletionIds;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLineage;
@@ -400,5 +402,20 @@ final class KeyspaceStateIT {
 
                     write(cluster, "old-" + name, "txn { then { put { key: 'c' } } }");
                 });
+    }
+
+    @Test
+    void aDeletionBeforeAFenceIsNotOfferedButItsRefusalNamesTheRevision() {
+        command(cluster, 0, "keyspace create undone");
+        write(cluster, "undone", "txn { then { put { key: 'u/1' } } then { put { key: 'u/2' } } }");
+        write(cluster, "undone", "txn { then { delete { start: 'u/' end: 'u0' } } } deletion { id: 7 }");
+        assertThat(command(cluster, 0, "undelete")).contains("until compacted");
+        command(cluster, 0, "keyspace mirror redone --once --source undone --from-cluster " + cluster.endpoints());
+        command(cluster, 0, "keyspace promote redone");
+
+        assertThat(command(cluster, 0, "undelete")).contains("no: fenced").doesNotContain("until compacted");
+        int refused = ErrorCode.KEYSPACE_CORRUPT.exitCode().value();
+        assertThat(command(cluster, refused, "undelete " + DeletionIds.format(7)))
+                .contains("etcdctl get 'u/' 'u0' --rev 2,");
     }
 }
