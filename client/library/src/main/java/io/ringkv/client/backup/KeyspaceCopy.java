@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Reads, loads and deletes a whole keyspace, for backups and imports. The methods block. Leases travel as entries
@@ -230,7 +231,7 @@ public final class KeyspaceCopy {
             });
         };
         Instant now = Instant.now();
-        SavedKeyspace saved = withLaterFences(backup, file, missing);
+        SavedKeyspace saved = withLaterFences(backup, file, cluster, missing);
         KeyspaceAdminOp.Create create = SavedKeyspaces.restoring(
                         SavedKeyspaces.returning(saved, file.name(), cluster, calls.name()),
                         file.revision(),
@@ -253,21 +254,29 @@ public final class KeyspaceCopy {
         return open(copy.replace(former, source, create, List.of(), whileClosed), file.limits(), openMillis);
     }
 
-    /** Under its own name, the keyspace would otherwise take writes beside its successor. */
-    private SavedKeyspace withLaterFences(Backup backup, Manifest.Keyspace file, Consumer<String> missing) {
-        List<KeyspaceAlarm> fences = file.name().equals(calls.name()) ? backup.laterFences(file) : List.of();
-        if (fences.isEmpty()) {
-            backup.unknownEnd()
-                    .filter(warning -> file.name().equals(calls.name()))
-                    .ifPresent(missing);
+    /** Under its own name or in its source's place, the keyspace would otherwise take writes beside its successor. */
+    private SavedKeyspace withLaterFences(
+            Backup backup, Manifest.Keyspace file, ShardMap cluster, Consumer<String> missing) {
+        Predicate<SavedKeyspace> isOwnMirror = saved -> SavedKeyspaces.replacesSource(saved, cluster, calls.name());
+        if (!file.name().equals(calls.name()) && !isOwnMirror.test(file.saved())) {
             return file.saved();
         }
-        missing.accept("Keyspace " + file.name()
+        List<KeyspaceAlarm> fences = backup.laterFences(file, isOwnMirror);
+        if (fences.isEmpty()) {
+            backup.unknownEnd().ifPresent(missing);
+            return file.saved();
+        }
+        missing.accept("Keyspace " + calls.name()
                 + " was fenced after this point, because another one has taken over from it, so it"
-                + " gets that fence too. Restore it under another name to get one that takes writes.");
+                + " gets that fence too. Restore it under another name to get one that takes writes. If its successor"
+                + " will never serve, run ringkv keyspace set " + calls.name() + " --lift-fence.");
+        // The name may have changed hands since a mirror was last equal to its source.
+        long ownedMillis = file.saved().hasMirror()
+                ? Math.max(0, file.saved().getMirror().getBeat().getEqualWallMillis())
+                : backup.manifest().created().toEpochMilli();
         return file.saved().toBuilder()
                 .addAllAlarms(fences)
-                .setFencedWallMillis(backup.manifest().created().toEpochMilli())
+                .setFencedWallMillis(ownedMillis)
                 .build();
     }
 

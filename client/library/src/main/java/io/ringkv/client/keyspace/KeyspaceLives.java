@@ -1,5 +1,6 @@
 package io.ringkv.client.keyspace;
 
+import com.google.common.collect.Lists;
 import io.ringkv.client.ClusterAdmin;
 import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
@@ -21,7 +22,11 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Lineages;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -78,11 +83,7 @@ public final class KeyspaceLives {
     /** Ends the access to a keyspace. It must be deleted first, because this also ends its protection. */
     public CompletableFuture<?> end(KeyspaceRecord deleted, KeyspaceEnd.Users users) {
         if (areRecorded()) {
-            return change(AccessChange.newBuilder()
-                            .setEndKeyspace(KeyspaceEnd.newBuilder()
-                                    .addAllIds(idsOf(deleted))
-                                    .setUsers(users)
-                                    .setWasMirror(deleted.hasMirror() || KeyspaceMirrors.isFenced(deleted))))
+            return recordEnd(deleted, users)
                     .thenCompose(reply -> shutOutEarlierRules(deleted.getId(), reply.getAccessVersion()));
         }
         return !Feature.KEYSPACE_TENANTS.isActive(keyspace.calls().level()) || users == KeyspaceEnd.Users.KEEP
@@ -90,10 +91,17 @@ public final class KeyspaceLives {
                 : change(AccessChange.newBuilder().setDeleteKeyspace(true));
     }
 
-    /** Ends the access to an empty keyspace whose place a load has taken. The load must not have opened yet. */
-    public CompletableFuture<?> endReplaced(long id) {
+    private CompletableFuture<ChangeReply> recordEnd(KeyspaceRecord life, KeyspaceEnd.Users users) {
         return change(AccessChange.newBuilder()
-                        .setEndKeyspace(KeyspaceEnd.newBuilder().addIds(id)))
+                .setEndKeyspace(KeyspaceEnd.newBuilder()
+                        .addAllIds(idsOf(life))
+                        .setUsers(users)
+                        .setWasMirror(life.hasMirror() || KeyspaceMirrors.isFenced(life))));
+    }
+
+    /** Ends the access to an empty or deleted keyspace whose place a load has taken. The load must still be closed. */
+    public CompletableFuture<?> endReplaced(KeyspaceRecord former) {
+        return recordEnd(former, KeyspaceEnd.Users.DELETE_ONCE)
                 .thenCompose(reply -> keyspace.describe()
                         .thenCompose(load -> shutOutEarlierRules(load.getId(), reply.getAccessVersion())));
     }
@@ -143,19 +151,53 @@ public final class KeyspaceLives {
     }
 
     /**
-     * Lets the keyspace continue a source of the same name: it accepts the certificates that the source accepts, and
-     * the cluster's roles get back the grants that they had in it.
+     * Lets a restored keyspace continue the saved one of the same name: it gets that one's certificates back, and the
+     * cluster's roles get the grants that they had in it.
      *
-     * @param ids the {@linkplain #idsOf ids} of the source
-     * @param source the rules of the source's cluster
+     * @param ids the {@linkplain #idsOf ids} of the saved keyspace
+     * @param backup the rules that were saved with it
      */
-    public CompletableFuture<?> resume(List<Long> ids, AccessRules source) {
-        return areRecorded()
-                ? change(AccessChange.newBuilder()
-                        .setContinueKeyspace(KeyspaceContinuation.newBuilder()
-                                .addAllIds(ids)
-                                .addAllEarlier(KeyspaceRules.deleted(source, keyspace.name()))))
-                : CompletableFuture.allOf();
+    public CompletableFuture<?> resume(List<Long> ids, AccessRules backup) {
+        if (!areRecorded()) {
+            return CompletableFuture.allOf();
+        }
+        List<DeletedKeyspace> saved = KeyspaceRules.deleted(backup, keyspace.name());
+        return deleted().thenCompose(present -> {
+            KeyspaceContinuation.Builder source =
+                    KeyspaceContinuation.newBuilder().addAllIds(ids).addAllEarlier(afterRestore(present, saved, ids));
+            return change(AccessChange.newBuilder().setContinueKeyspace(source));
+        });
+    }
+
+    /**
+     * The earlier lives that a restore reports. The managers take them as the present state of a mirror's source, but a
+     * backup is older than the cluster. So each refusal of the cluster is among them, except that the restored
+     * keyspace's owner gets back what the keyspace's deletion has ended.
+     */
+    static List<DeletedKeyspace> afterRestore(
+            List<DeletedKeyspace> present, List<DeletedKeyspace> saved, List<Long> ids) {
+        SortedMap<Long, DeletedKeyspace> lives = new TreeMap<>();
+        present.stream()
+                .filter(life -> !life.getAccepted() || life.getCopyRemains())
+                .forEach(life -> lives.put(life.getWallMillis(), life));
+        boolean hasEnded = indexOfEnd(present, ids) >= 0;
+        Set<Long> ofOwner = new HashSet<>(ids);
+        boolean isNextOwners = true;
+        for (DeletedKeyspace life : Lists.reverse(saved)) {
+            // The record of a copy refuses later certificates only while it is accepted.
+            boolean isCopied = KeyspaceRules.hasRemainingCopy(life);
+            boolean isContinued = !Collections.disjoint(life.getIdsList(), ofOwner);
+            boolean isOwners = isCopied || isContinued || (isNextOwners && life.getUsersKept() && life.getAccepted());
+            if (isOwners) {
+                ofOwner.addAll(life.getIdsList());
+            }
+            isNextOwners = isOwners;
+            long millis = life.getWallMillis();
+            boolean mayReturn = isCopied || (isOwners && hasEnded) || KeyspaceRules.acceptsCertificate(present, millis);
+            lives.put(
+                    millis, mayReturn ? life : life.toBuilder().clearAccepted().build());
+        }
+        return List.copyOf(lives.values());
     }
 
     /** Whether the certificates of any deleted keyspace of the name are refused. */
@@ -167,13 +209,14 @@ public final class KeyspaceLives {
 
     /**
      * Whether the present keyspace may have another owner than the source of a load. That holds if the source was
-     * deleted here, or if the name has changed hands and an unrelated keyspace has users.
+     * deleted here, or if the name has changed hands and an unrelated keyspace has users. A deleted keyspace has an
+     * owner only if its users were kept.
      *
      * @param sourceIds empty if the source had another name, or does not record its {@linkplain #idsOf ids}
      */
     public CompletableFuture<Boolean> mayHaveOtherOwner(KeyspaceRecord present, List<Long> sourceIds) {
         if (!areRecorded() || present.getState() == KeyspaceRecord.State.DELETED) {
-            return CompletableFuture.completedFuture(false);
+            return keepsLaterOwner(sourceIds);
         }
         return rules().thenApply(rules -> {
             List<DeletedKeyspace> lives = KeyspaceRules.deleted(rules, keyspace.name());
@@ -182,6 +225,22 @@ public final class KeyspaceLives {
                             && Collections.disjoint(idsOf(present), sourceIds)
                             && KeyspaceRules.of(rules, keyspace.name()).getUsersCount() > 0);
         });
+    }
+
+    /** Whether the access to the source of a load has ended here, and an unrelated keyspace has left its users. */
+    public CompletableFuture<Boolean> keepsLaterOwner(List<Long> sourceIds) {
+        return areRecorded()
+                ? deleted().thenApply(lives -> keepsLaterOwner(lives, sourceIds))
+                : CompletableFuture.completedFuture(false);
+    }
+
+    static boolean keepsLaterOwner(List<DeletedKeyspace> lives, List<Long> ids) {
+        for (int at = lives.size() - 1; at >= 0 && lives.get(at).getUsersKept(); at--) {
+            if (Collections.disjoint(lives.get(at).getIdsList(), ids)) {
+                return indexOfEnd(lives.subList(0, at), ids) >= 0;
+            }
+        }
+        return false;
     }
 
     /**

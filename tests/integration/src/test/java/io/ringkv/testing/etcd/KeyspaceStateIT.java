@@ -12,7 +12,10 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.Feature;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.file.SortedSpool;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.wire.DeletionIds;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLineage;
@@ -21,6 +24,8 @@ import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.Lineages;
 import io.ringkv.rpc.support.SavedKeyspaces;
+import io.ringkv.support.archive.Archive;
+import io.ringkv.support.archive.PointChoice;
 import io.ringkv.support.restore.Restore;
 import io.ringkv.testing.cluster.CommandOutput;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -29,6 +34,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -243,6 +249,36 @@ final class KeyspaceStateIT {
         }
     }
 
+    @Test
+    void theRestoreOfAClusterFailsIfItAddsALaterFence(@TempDir Path spool) {
+        Path archive = directory.resolve("switched");
+        command(cluster, 0, "keyspace create switched");
+        command(cluster, 0, "backup follow --once " + archive);
+        command(cluster, 0, "keyspace mirror next --once --source switched --from-cluster " + cluster.endpoints());
+        command(cluster, 0, "keyspace promote next");
+        command(cluster, 0, "backup follow --once " + archive);
+        Instant before = Archive.open(archive).list().get(0).time();
+        Backup backup = new PointChoice(before, "", 0).check(archive, SortedSpool.Disk.of(spool), Progress.NONE);
+        backup.release();
+        try (EmbeddedCluster restored = EmbeddedCluster.startForRestore(
+                EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(1),
+                backup.manifest().id(),
+                backup.manifest().restoreRevision())) {
+            List<Object> words = new ArrayList<>(List.of("cluster", "bootstrap", "--servers=1", "--at=" + before));
+            words.add("--restore=" + archive);
+            words.add("--managers=" + restored.manager("m1").self().clientAddress());
+            for (String run : List.of("the restore", "a repetition")) {
+                assertThat(CommandOutput.of(words.toArray()).exitsWith(1).err())
+                        .as(run)
+                        .contains("take no writes: switched.");
+            }
+            assertThat(KeyspaceMirrors.stateOf(describe(restored, "switched"))).isEqualTo("FENCED");
+
+            words.add("--allow-later-fences");
+            CommandOutput.of(words.toArray()).exitsWith(0);
+        }
+    }
+
     private static void rewriteAsRelease06(Path manifest) throws IOException {
         String body = Files.readString(manifest)
                 .replace("ringkv-backup 5", "ringkv-backup 4")
@@ -303,6 +339,25 @@ final class KeyspaceStateIT {
     }
 
     @Test
+    void aMirrorOfAnotherNameGetsTheFenceOfItsPromotionInPlaceOfItsSource() {
+        Path archive = directory.resolve("twin");
+        command(cluster, 0, "keyspace create main");
+        command(cluster, 0, "keyspace mirror twin --once --source main --from-cluster " + cluster.endpoints());
+        String before =
+                command(cluster, 0, "backup follow --once " + archive).replaceFirst("(?s).*Point 1 at (\\S+).*", "$1");
+        command(cluster, 0, "keyspace promote twin");
+        command(cluster, 0, "backup follow --once " + archive);
+        command(cluster, 0, "keyspace delete main --yes");
+
+        assertThat(command(cluster, 1, "keyspace restore main --source twin --from " + archive + " --at " + before))
+                .contains("ringkv keyspace set main --lift-fence");
+        assertThat(KeyspaceMirrors.stateOf(describe(cluster, "main"))).isEqualTo("FENCED");
+
+        command(cluster, 0, "keyspace set main --lift-fence");
+        write(cluster, "main", "txn { then { put { key: 'c' } } }");
+    }
+
+    @Test
     void aRestoreSaysThatADamagedLaterPointMayHaveAFence() throws IOException {
         Path archive = directory.resolve("torn");
         command(cluster, 0, "keyspace create torn");
@@ -347,5 +402,20 @@ final class KeyspaceStateIT {
 
                     write(cluster, "old-" + name, "txn { then { put { key: 'c' } } }");
                 });
+    }
+
+    @Test
+    void aDeletionBeforeAFenceIsNotOfferedButItsRefusalNamesTheRevision() {
+        command(cluster, 0, "keyspace create undone");
+        write(cluster, "undone", "txn { then { put { key: 'u/1' } } then { put { key: 'u/2' } } }");
+        write(cluster, "undone", "txn { then { delete { start: 'u/' end: 'u0' } } } deletion { id: 7 }");
+        assertThat(command(cluster, 0, "undelete")).contains("until compacted");
+        command(cluster, 0, "keyspace mirror redone --once --source undone --from-cluster " + cluster.endpoints());
+        command(cluster, 0, "keyspace promote redone");
+
+        assertThat(command(cluster, 0, "undelete")).contains("no: fenced").doesNotContain("until compacted");
+        int refused = ErrorCode.KEYSPACE_CORRUPT.exitCode().value();
+        assertThat(command(cluster, refused, "undelete " + DeletionIds.format(7)))
+                .contains("etcdctl get 'u/' 'u0' --rev 2,");
     }
 }
