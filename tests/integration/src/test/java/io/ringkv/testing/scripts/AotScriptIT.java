@@ -70,7 +70,8 @@ final class AotScriptIT {
     void theCompilersQueuesAreKeptShortOnlyWithTheCacheAndThePacing() throws Exception {
         String option = "-XX:TieredCompileTaskTimeout=";
         assertThat(run("archive", "node")).doesNotContain(option);
-        assertThat(run("make", "node")).contains(option);
+        assertThat(run("make", "node"))
+                .containsSubsequence("-XX:+UnlockDiagnosticVMOptions", option, "-XX:TieredOldPercentage=");
 
         machine = machine.variable("RINGKV_JIT", "default");
 
