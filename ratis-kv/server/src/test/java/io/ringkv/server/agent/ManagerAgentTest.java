@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.Instruction;
@@ -194,7 +194,8 @@ class ManagerAgentTest extends AgentWithManagers {
     @Test
     void aSingleNodeKeepsCallingItsOwnManager() {
         FakeManager manager = manager(1);
-        ManagerRecord own = new ManagerRecord(manager.record().id(), "m1", "127.0.0.1:7", manager.address(), "127.0.0.1:1");
+        ManagerRecord own =
+                new ManagerRecord(manager.record().id(), "m1", "127.0.0.1:7", manager.address(), "127.0.0.1:1");
         manager.refuse(ErrorCode.UNAVAILABLE);
         agent(CLUSTER).start();
         maps.publish(new ShardMap(CLUSTER, 1, 3, List.of(), List.of(), List.of(own)));
