@@ -13,14 +13,24 @@ final class AckTime {
     /** So few acknowledgements take this many times the usual time that the other followers still get batches. */
     private static final int LATE_FACTOR = 3;
 
-    /** The usual time is a moving average over about this many acknowledgements. */
+    /** The usual time is a moving average over about this many round trips. */
     private static final int WINDOW = 16;
 
     private long lateNanos = TimeUnit.MILLISECONDS.toNanos(20);
+    private int samples;
+    private long sampledNanos;
 
-    /** A late acknowledgement counts as if it had just been in time, so that one long pause does not hide the next. */
-    void acknowledgedAfter(long nanos) {
-        lateNanos += (LATE_FACTOR * Math.min(nanos, lateAfterNanos()) - lateNanos) / WINDOW;
+    /**
+     * Takes one sample per round trip, and counts a late one as if it had just been in time. So a long pause does not
+     * hide the next one, however many requests it has delayed.
+     */
+    void acknowledged(long sentNanos, long now) {
+        if (samples > 0 && sentNanos - sampledNanos < 0) {
+            return;
+        }
+        sampledNanos = now;
+        samples = Math.min(samples + 1, WINDOW);
+        lateNanos += (LATE_FACTOR * Math.min(now - sentNanos, lateAfterNanos()) - lateNanos) / samples;
     }
 
     /** An acknowledgement is late if it takes longer than this. */

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,10 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Replicator implements AutoCloseable {
     /** At this interval, all followers get the entries and the commit index that they lack. */
-    private static final long CATCH_UP_MILLIS = 100;
-
-    /** A follower that has got a request within this time learns the commit index with the next catch-up. */
-    private static final long CATCH_UP_QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** A follower or a connection that makes no progress for so long is given up. Also the wait before reconnecting. */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -76,11 +74,11 @@ public final class Replicator implements AutoCloseable {
     private final List<Future<?>> timers = new ArrayList<>();
     private final AtomicLong fallbacks = new AtomicLong();
     private final AtomicLong hedges = new AtomicLong();
+    private final DelayedTask catchUp = new DelayedTask(this::catchUp);
+    private final DelayedTask hedge = new DelayedTask(this::hedge);
     private volatile @Nullable Network network;
     private volatile LongUnaryOperator uptimeMillis = member -> Warmth.UNKNOWN_MILLIS;
     private long lastSequence;
-    private boolean catchUpScheduled;
-    private boolean checkScheduled;
 
     /** @param electionTimeoutMillis the shortest election timeout; a follower gets a request within half of it */
     public Replicator(long electionTimeoutMillis) {
@@ -162,7 +160,7 @@ public final class Replicator implements AutoCloseable {
         return fallbacks.get();
     }
 
-    /** How often entries went to further followers, because one was slow to acknowledge them. */
+    /** How often a group turned to further followers, because one was slow to acknowledge. */
     public long hedges() {
         return hedges.get();
     }
@@ -281,51 +279,39 @@ public final class Replicator implements AutoCloseable {
     }
 
     private void onSent(StreamedGroup group) {
-        scheduleCatchUp();
+        schedule(catchUp, CATCH_UP_NANOS);
         awaited.add(group);
-        scheduleCheck(Math.min(group.slowNanos(), TimeUnit.MILLISECONDS.toNanos(CATCH_UP_MILLIS)));
+        schedule(hedge, group.slowNanos());
     }
 
-    /** One task serves all groups and entries, because nearly all entries are acknowledged in time. */
-    private void scheduleCheck(long delayNanos) {
+    private void schedule(DelayedTask task, long delayNanos) {
         Network running = network;
-        if (running != null && !checkScheduled) {
-            checkScheduled = true;
-            var unused = running.loop().schedule(this::bypassSlowFollowers, delayNanos, TimeUnit.NANOSECONDS);
+        if (running != null) {
+            task.runWithin(delayNanos, running.loop());
         }
     }
 
-    private void bypassSlowFollowers() {
-        checkScheduled = false;
+    private void hedge() {
         long now = System.nanoTime();
         long earliestNanos = Long.MAX_VALUE;
-        for (StreamedGroup group : List.copyOf(awaited)) {
-            long delayNanos = group.bypassSlowFollowers(now, hedges::incrementAndGet);
+        for (Iterator<StreamedGroup> waiting = awaited.iterator(); waiting.hasNext(); ) {
+            long delayNanos = waiting.next().hedgeIfSlow(now, hedges::incrementAndGet);
             if (delayNanos == 0) {
-                awaited.remove(group);
+                waiting.remove();
             } else {
                 earliestNanos = Math.min(earliestNanos, delayNanos);
             }
         }
-        if (earliestNanos != Long.MAX_VALUE) {
-            scheduleCheck(earliestNanos);
-        }
-    }
-
-    private void scheduleCatchUp() {
-        Network running = network;
-        if (running != null && !catchUpScheduled) {
-            catchUpScheduled = true;
-            var unused = running.loop().schedule(this::catchUp, CATCH_UP_MILLIS, TimeUnit.MILLISECONDS);
+        if (!awaited.isEmpty()) {
+            schedule(hedge, earliestNanos);
         }
     }
 
     private void catchUp() {
-        catchUpScheduled = false;
         long now = System.nanoTime();
         for (StreamedGroup group : groups.values()) {
-            if (group.catchUp(CATCH_UP_QUIET_NANOS, now)) {
-                scheduleCatchUp();
+            if (group.catchUp(now)) {
+                schedule(catchUp, CATCH_UP_NANOS);
             }
         }
     }

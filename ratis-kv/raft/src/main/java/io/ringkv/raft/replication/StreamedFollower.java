@@ -182,7 +182,7 @@ final class StreamedFollower implements PeerStream.Follower {
         while (!unacknowledged.isEmpty() && unacknowledged.getFirst().lastIndex() <= match) {
             Request request = unacknowledged.removeFirst();
             stream.countUnacknowledged(-request.bytes());
-            ackTime.acknowledgedAfter(now - request.sentNanos());
+            ackTime.acknowledged(request.sentNanos(), now);
         }
         if (info.updateMatchIndex(match)) {
             appender.getLeaderState().onFollowerSuccessAppendEntries(info);

@@ -28,6 +28,9 @@ final class StreamedGroup {
     /** How long an order lasts, and so how long a slow follower stays at its end. */
     private static final long ORDER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** A follower that has got a request within this time learns the commit index with the next catch-up. */
+    private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
     private final Executor loop;
     private final Consumer<StreamedGroup> onSent;
     private final RaftServer.Division division;
@@ -119,10 +122,9 @@ final class StreamedGroup {
     /**
      * Sends all entries and the commit index to all followers.
      *
-     * @param quietNanos a follower that got a request within this time gets no heartbeat
      * @return whether another call is needed
      */
-    boolean catchUp(long quietNanos, long now) {
+    boolean catchUp(long now) {
         if (now - orderedNanos > ORDER_NANOS) {
             orderedNanos = now;
             restoreOrder();
@@ -134,7 +136,7 @@ final class StreamedGroup {
             behind |= follower.attempt(() -> {
                         follower.sendEntries(end, now);
                         if (follower.awaitsCommit()) {
-                            follower.sendHeartbeat(quietNanos, now);
+                            follower.sendHeartbeat(QUIET_NANOS, now);
                         }
                     })
                     && follower.isBehind(end);
@@ -154,10 +156,10 @@ final class StreamedGroup {
     /**
      * If a follower that the majority needs is slow, sends the entries to all others, and moves it to the end.
      *
-     * @param onBypass runs if that has happened
+     * @param onHedge runs if that has happened
      * @return the nanoseconds after which to call again; 0 if no call is needed before the next entry
      */
-    long bypassSlowFollowers(long now, Runnable onBypass) {
+    long hedgeIfSlow(long now, Runnable onHedge) {
         int needed = followersForMajority();
         if (needed >= followers.size()) {
             return 0;
@@ -170,7 +172,7 @@ final class StreamedGroup {
         if (waited < slowNanos) {
             return waited == 0 ? 0 : slowNanos - waited;
         }
-        onBypass.run();
+        onHedge.run();
         orderedNanos = now;
         followers.sort(Comparator.comparing(follower -> follower.ackWaitNanos(now) >= slowNanos));
         long end = logEnd();

@@ -10,6 +10,14 @@ import org.junit.jupiter.api.Test;
 
 class AckTimeTest {
     private final AckTime time = new AckTime();
+    private long now;
+
+    @Test
+    void theFirstAcknowledgementOfAQuietShardReplacesTheInitialGuess() {
+        acknowledge(1, MILLISECONDS.toNanos(1));
+
+        assertThat(time.lateAfterNanos()).isEqualTo(MILLISECONDS.toNanos(3));
+    }
 
     @Test
     void aFastFollowerIsLateAfterTheMinimum() {
@@ -29,14 +37,17 @@ class AckTimeTest {
     @Test
     void oneLongPauseDoesNotHideTheNext() {
         acknowledge(200, MILLISECONDS.toNanos(1));
-        acknowledge(1, SECONDS.toNanos(1));
+        for (int request = 0; request < 100; request++) {
+            time.acknowledged(now + MILLISECONDS.toNanos(10L * request), now + SECONDS.toNanos(1));
+        }
 
         assertThat(time.lateAfterNanos()).isBetween(MILLISECONDS.toNanos(3), MILLISECONDS.toNanos(4));
     }
 
     private void acknowledge(int entries, long nanos) {
         for (int i = 0; i < entries; i++) {
-            time.acknowledgedAfter(nanos);
+            time.acknowledged(now, now + nanos);
+            now += nanos;
         }
     }
 }

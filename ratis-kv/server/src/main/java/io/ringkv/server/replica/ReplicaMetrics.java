@@ -43,7 +43,7 @@ public final class ReplicaMetrics {
                 .register(registry);
         var unusedHedges = FunctionCounter.builder(
                         "ringkv_replication_hedges_total", node.replicator(), Replicator::hedges)
-                .description("Times that entries went to further followers, because one was slow to acknowledge them")
+                .description("Times that a leader turned to further followers, because one was slow to acknowledge")
                 .register(registry);
         var unused = FunctionCounter.builder("ringkv_snapshot_sent_bytes_total", node, RaftNode::snapshotBytesSent)
                 .description("Snapshot bytes sent to replicas that are catching up")
