@@ -93,7 +93,7 @@ final class AotScriptIT {
         for (String option : List.of(
                 "-Xshare:off", "-XX:SharedArchiveFile=own", "-XX:AOTMode=off", "-XX:+UseZGC", "-javaagent:a.jar")) {
             machine.variable("JAVA_TOOL_OPTIONS", option);
-            assertThat(run("keep", "node")).as(option).doesNotContain(CACHE);
+            assertThat(run("keep", "node")).as(option).doesNotContain(CACHE, "TieredCompileTaskTimeout");
         }
     }
 
