@@ -25,15 +25,13 @@ final class ForcedPromotion {
     private @Nullable RingKvException failure;
 
     /**
-     * @param deletions those that the target's cluster has recorded, of any name
+     * @param deletions those of the name that the target's cluster has recorded
      * @param isNamed whether the admin has named the mirror, without which that of a deleted source stays closed
      */
     ForcedPromotion(MirrorTarget target, int graceMillis, List<DeletedKeyspace> deletions, boolean isNamed) {
         this.target = target;
         this.graceMillis = graceMillis;
-        this.deletions = deletions.stream()
-                .filter(life -> life.getName().equals(target.name()))
-                .toList();
+        this.deletions = deletions;
         this.isNamed = isNamed;
     }
 

@@ -2,6 +2,9 @@ package io.ringkv.mirror;
 
 import static io.ringkv.rpc.support.KeyspaceMirrors.sourceOf;
 
+import com.google.common.collect.ImmutableListMultimap;
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Multimaps;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -233,18 +236,19 @@ public final class Switchover {
 
     /** Opens a mirror without its source. */
     public Outcome force(String name) {
-        return new ForcedPromotion(targets.keyspace(name), graceFor(1), deletedOriginals(name), true).run();
+        List<DeletedKeyspace> deletions = deletedOriginals(name).get(name);
+        return new ForcedPromotion(targets.keyspace(name), graceFor(1), deletions, true).run();
     }
 
-    /** A failover must not fail for want of a manager. */
-    private List<DeletedKeyspace> deletedOriginals(String name) {
+    /** A failover must not fail because no manager answers. */
+    private ListMultimap<String, DeletedKeyspace> deletedOriginals(String name) {
         try {
-            return targets.deletedOriginals(name);
+            return Multimaps.index(targets.deletedOriginals(name), DeletedKeyspace::getName);
         } catch (RingKvException e) {
             options.warnings()
                     .accept("The deletions could not be read, so a mirror opens even if its source was deleted. "
                             + e.getMessage());
-            return List.of();
+            return ImmutableListMultimap.of();
         }
     }
 
@@ -256,7 +260,7 @@ public final class Switchover {
      */
     public Report forceAll(String address) {
         Predicate<KeyspaceRecord> isChosen = mirrorsOf(address);
-        List<DeletedKeyspace> deletions = deletedOriginals("");
+        ListMultimap<String, DeletedKeyspace> deletions = deletedOriginals("");
         SortedMap<String, Outcome> outcomes = new TreeMap<>();
         try {
             for (int round = 0; ; round++) {
@@ -272,10 +276,11 @@ public final class Switchover {
                             unlisted(here, "this cluster").toList());
                 }
                 names.stream()
-                        .map(name -> CompletableFuture.supplyAsync(
-                                new ForcedPromotion(targets.keyspace(name), graceFor(names.size()), deletions, false)
-                                        ::run,
-                                workers.quick(name)))
+                        .map(name -> {
+                            ForcedPromotion promotion = new ForcedPromotion(
+                                    targets.keyspace(name), graceFor(names.size()), deletions.get(name), false);
+                            return CompletableFuture.supplyAsync(promotion::run, workers.quick(name));
+                        })
                         .toList()
                         .stream()
                         .map(Waits::result)

@@ -216,8 +216,9 @@ final class UserSync {
             return;
         }
         List<DeletedKeyspace> lives = historyOf(sides).toRecord();
+        // The ticket orders only the changes in the target's cluster, so only its rules are read again.
         Runnable check = () -> {
-            if (!historyOf(target.beside(source)).toRecord().equals(lives)) {
+            if (!withOwnRules(target.beside(source)).toRecord().equals(lives)) {
                 throw new RingKvException(ErrorCode.CONDITION_FAILED, "The keyspace " + target.name() + " has changed");
             }
         };
@@ -231,6 +232,10 @@ final class UserSync {
         if (!sides.source().isEtcd()) {
             var unused = source.users(true);
         }
+        return withOwnRules(sides);
+    }
+
+    private NameHistory withOwnRules(Sides sides) {
         return new NameHistory(sides, Waits.result(target.users.read(target.name())), source.earlierLives());
     }
 
