@@ -11,6 +11,7 @@ import io.ringkv.mirror.plan.NameHistory;
 import io.ringkv.mirror.plan.Sides;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.ArrayList;
@@ -91,10 +92,10 @@ final class MirrorStart {
                 case ADOPT ->
                     target.send(keyspace.getId(), step().setAdopt(sides.source().source()));
                 case FIRST_COPY -> {
-                    return Sides.takesWrites(keyspace)
-                                    && users.historyOf(sides).mayHaveOtherOwner(!options.withoutUsers())
-                            ? new Result(sides, sides.otherOwner(), false)
-                            : ready(copyFirst(sides), sides);
+                    Optional<Result> result = copyIfFree(sides);
+                    if (result.isPresent()) {
+                        return result.get();
+                    }
                 }
                 case COPY_AGAIN -> {
                     String cause = evidence.detail().isEmpty() ? replayFailure : evidence.detail();
@@ -194,6 +195,24 @@ final class MirrorStart {
         if (keyspace.getMirror().getOwner() != options.owner()) {
             throw new RingKvException(
                     ErrorCode.KEYSPACE_NOT_FOUND, "The mirror " + target.name() + " was deleted or taken over");
+        }
+    }
+
+    /** Returns nothing if another keyspace has got the name meanwhile, for which the decision must be made again. */
+    private Optional<Result> copyIfFree(Sides sides) {
+        KeyspaceRecord checked = sides.target();
+        boolean exists = checked.getState() == State.OPEN || checked.getState() == State.LOADING;
+        if (exists && !checked.hasMirror() && users.historyOf(sides).mayHaveOtherOwner(!options.withoutUsers())) {
+            return Optional.of(new Result(sides, sides.otherOwner(), false));
+        }
+        target.copy.replaceOnly(checked);
+        try {
+            return Optional.of(ready(copyFirst(sides), sides));
+        } catch (RingKvException e) {
+            if (e.code() != ErrorCode.KEYSPACE_EXISTS || target.describe().getId() == checked.getId()) {
+                throw e;
+            }
+            return Optional.empty();
         }
     }
 

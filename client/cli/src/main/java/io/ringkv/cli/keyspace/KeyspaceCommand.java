@@ -127,7 +127,7 @@ public abstract class KeyspaceCommand extends ClientCommand {
     protected abstract String name();
 
     /** Prepares {@link #execute}. */
-    void begin(RingKvClient client, KeyspaceCalls calls) {}
+    void begin(RingKvClient client, KeyspaceCopy keyspace) {}
 
     /** Does the work, and returns the keyspace as it is then. */
     protected abstract KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception;
@@ -169,8 +169,9 @@ public abstract class KeyspaceCommand extends ClientCommand {
             }
             lives = new KeyspaceLives(client.admin(), calls);
             warnings = text -> console.warn("Warning: " + text);
-            begin(client, calls);
-            keyspace = execute(new KeyspaceCopy(calls, progress));
+            KeyspaceCopy copy = new KeyspaceCopy(calls, progress);
+            begin(client, copy);
+            keyspace = execute(copy);
         }
         KeyspaceReport report = new KeyspaceReport(statusOf(client), List.of(keyspace));
         Map<String, @Nullable Object> document = Console.document();

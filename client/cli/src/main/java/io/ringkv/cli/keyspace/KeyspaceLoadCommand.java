@@ -1,9 +1,9 @@
 package io.ringkv.cli.keyspace;
 
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
@@ -25,13 +25,13 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
 
     private @Nullable UserCopy users;
     private @Nullable RingKvClient client;
-    private @Nullable KeyspaceCalls calls;
+    private @Nullable KeyspaceCopy keyspace;
 
     @Override
-    final void begin(RingKvClient client, KeyspaceCalls calls) {
+    final void begin(RingKvClient client, KeyspaceCopy keyspace) {
         this.client = client;
-        this.calls = calls;
-        users = new UserCopy(client, calls, this::warn);
+        this.keyspace = keyspace;
+        users = new UserCopy(client, keyspace.calls(), this::warn);
     }
 
     protected final RingKvClient client() {
@@ -59,6 +59,7 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
         if (withUsers) {
             Runnable install = copy.prepare(source);
             KeyspaceRecord former = endFormer();
+            Objects.requireNonNull(keyspace).replaceOnly(former);
             if (!Waits.result(lives().mayHaveOtherOwner(former, sourceIds))) {
                 return install;
             }
@@ -84,7 +85,7 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
 
     /** Returns the record that the name has now. */
     private KeyspaceRecord endFormer() {
-        KeyspaceRecord former = Waits.result(Objects.requireNonNull(calls).describe());
+        KeyspaceRecord former = Waits.result(Objects.requireNonNull(keyspace).calls().describe());
         Waits.result(lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn));
         return former;
     }

@@ -24,6 +24,7 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -46,6 +47,7 @@ public final class KeyspaceCopy {
 
     private final KeyspaceCalls calls;
     private final Progress progress;
+    private OptionalLong checkedId = OptionalLong.empty();
 
     public KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
         this.calls = calls;
@@ -102,6 +104,14 @@ public final class KeyspaceCopy {
     }
 
     /**
+     * Makes later loads fail with KEYSPACE_EXISTS if the name has had another keyspace since this record, for which the
+     * caller has decided what becomes of the users and certificates.
+     */
+    public void replaceOnly(KeyspaceRecord checked) {
+        checkedId = OptionalLong.of(checked.getId());
+    }
+
+    /**
      * Creates the keyspace from a source. It takes the place of an empty one, and of what an interrupted load has left.
      *
      * @param deletedKeys what the revision has deleted in the source, for watches that start there
@@ -145,6 +155,12 @@ public final class KeyspaceCopy {
             KeyspaceAdminOp.Create wanted,
             List<ByteString> deletedKeys,
             Runnable whileClosed) {
+        if (checkedId.orElse(former.getId()) != former.getId()) {
+            throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
+                    .sentence("Another keyspace " + calls.name() + " was created while this command ran")
+                    .advice("Check whose it is, and run the command again")
+                    .build();
+        }
         KeyspaceAdminOp.Create.Builder create = wanted.toBuilder().setFormerId(former.getId());
         if (former.getState() != State.DELETED) {
             awaitFreeName(calls.administer(

@@ -2,7 +2,9 @@ package io.ringkv.testing.etcd;
 
 import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.reflect.Reflection;
 import io.ringkv.auth.rules.DeletedLives;
 import io.ringkv.client.KeyspaceSettings;
 import io.ringkv.client.Keyspaces;
@@ -11,12 +13,20 @@ import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.mirror.MirrorOptions;
+import io.ringkv.mirror.MirrorRun;
+import io.ringkv.mirror.MirrorSource;
+import io.ringkv.mirror.cluster.ShardWorkers;
+import io.ringkv.mirror.cluster.Workers;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -179,6 +189,49 @@ final class DeletedSourcesIT {
         run(standby, 0, "delete NAME --yes --keep-users");
         run(standby, 0, "mirror NAME --once --without-users" + fromPrimary);
         assertThat(command(standby, 0, "user list")).contains(name + "/root");
+    }
+
+    /** Does what {@code mirror --once} does. The action runs between the check of the target and the first copy. */
+    private void mirrorOnce(Runnable beforeCopy) {
+        MirrorSource real = RunningMirror.sourceOf(primary).keyspace(name, name);
+        AtomicBoolean hasRun = new AtomicBoolean();
+        MirrorSource source = Reflection.newProxy(MirrorSource.class, (proxy, method, arguments) -> {
+            if (method.getName().equals("deletionsAt") && !hasRun.getAndSet(true)) {
+                beforeCopy.run();
+            }
+            return method.invoke(real, arguments);
+        });
+        MirrorOptions options = new MirrorOptions(
+                1,
+                KeyspaceLimits.getDefaultInstance(),
+                false,
+                true,
+                false,
+                NanoClock.system(),
+                InstantSource.system(),
+                note -> {});
+        Workers workers = new ShardWorkers(List.of(Shards.of(standby.client())), PortClient.WAIT);
+        new MirrorRun(RunningMirror.targetsIn(standby), options, workers).run(name, source);
+    }
+
+    @Test
+    void aFirstCopyLeavesTheKeyspaceThatAnotherCustomerGetsAfterItsCheck() {
+        run(standby, 0, "delete NAME --yes");
+
+        assertThatThrownBy(() -> mirrorOnce(() -> createWithRoot(name))).hasMessageContaining("may have another owner");
+
+        assertThat(RunningMirror.describe(standby, name).hasMirror()).isFalse();
+        assertThat(command(standby, 0, "user list")).contains(name + "/root");
+    }
+
+    @Test
+    void aFirstCopyTakesAKeyspaceThatAnAdminPreparesAfterItsCheck() {
+        name += "new";
+        run(primary, 0, "create NAME");
+
+        mirrorOnce(() -> run(standby, 0, "create NAME"));
+
+        assertThat(RunningMirror.describe(standby, name).hasMirror()).isTrue();
     }
 
     @Test
