@@ -40,6 +40,9 @@ final class MirrorStart {
     private final Replacement replacement;
     private boolean wantsHistory = true;
 
+    /** The id of the target's record when this process first read both sides. */
+    private @Nullable Long firstId;
+
     /**
      * @param owned receives the id of the keyspace whenever this process has come to own it, and 0 when it has deleted
      *     it
@@ -119,9 +122,18 @@ final class MirrorStart {
 
     private Sides observe() {
         Sides sides = target.beside(source);
+        if (firstId == null) {
+            firstId = sides.target().getId();
+        }
         if (!sides.source().isOpen()) {
             users.shutOutLaterOwners(sides);
             throw SourceCluster.notOpen(sides.source());
+        } else if (sides.isBeingLoaded() && sides.target().getId() != firstId) {
+            // No record says whether a load still runs. An admin has started this one later than the process.
+            throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
+                    .sentence("A restore or an import is loading the keyspace " + target.name())
+                    .advice("If that was interrupted, run it again, or run ringkv keyspace delete here")
+                    .build();
         }
         return sides;
     }

@@ -137,13 +137,19 @@ public final class KeyspaceCopy {
         return replace(unfenced(), source, wanted, deletedKeys, whileClosed);
     }
 
-    /** The present record, unless it has a fence. Below feature level 7, the shard would let a load replace that. */
+    /** The present record, unless it is fenced or an open mirror. Below feature level 7, the shard would let a load replace a fence. */
     private KeyspaceRecord unfenced() {
         KeyspaceRecord former = Waits.result(calls.describe());
         if (former.getState() == State.OPEN && KeyspaceMirrors.isFenced(former)) {
             throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
                     .sentence("The keyspace " + calls.name() + " is fenced, because another one has taken over from it")
                     .advice("Use that one, choose another name, or run ringkv keyspace delete")
+                    .build();
+        } else if (former.getState() == State.OPEN && former.hasMirror()) {
+            throw RingKvException.builder(ErrorCode.KEYSPACE_MIRRORED)
+                    .sentence("The keyspace " + calls.name() + " is a mirror, which its process copies again after a"
+                            + " deletion")
+                    .advice("Choose another name, or stop ringkv keyspace mirror and then run ringkv keyspace delete")
                     .build();
         }
         return former;

@@ -60,6 +60,13 @@ public record Sides(String name, long id, KeyspaceRecord target, Head source) {
                 && (keyspace.getState() == State.OPEN || keyspace.getMirror().hasCopy());
     }
 
+    /** Whether a restore or an import has created the target, and has not opened it. */
+    public boolean isBeingLoaded() {
+        return target.getState() == State.LOADING
+                && !isCopied(target)
+                && (!target.hasMirror() || target.getMirror().getRestoreRevision() != 0);
+    }
+
     public Relation relation() {
         if (source.source().getId() == id) {
             return Relation.ITSELF;

@@ -19,6 +19,7 @@ import io.ringkv.mirror.MirrorRun;
 import io.ringkv.mirror.MirrorSource;
 import io.ringkv.mirror.cluster.ShardWorkers;
 import io.ringkv.mirror.cluster.Workers;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
@@ -242,6 +243,27 @@ final class DeletedSourcesIT {
         run(standby, 0, "mirror prepared --once --without-users" + fromPrimary);
 
         assertThat(command(standby, 0, "user list")).contains("prepared/root");
+    }
+
+    @Test
+    void aRunningProcessLeavesARestoreThatHasBegunAfterIt(@TempDir Path backup) {
+        command(primary, 0, "backup create " + backup);
+        run(standby, 0, "promote NAME --force");
+        KeyspaceCopy restore = new KeyspaceCopy(Shards.of(standby.client()).keyspace(name, PortClient.WAIT), Progress.NONE);
+        run(standby, 0, "delete NAME --yes --keep-users");
+
+        assertThatThrownBy(() -> mirrorOnce(() -> restore.fill(
+                        entries -> {},
+                        KeyspaceAdminOp.Create.newBuilder().setLoadRevision(10).build(),
+                        List.of(),
+                        () -> {})))
+                .hasMessageContaining("is loading the keyspace");
+        assertThat(restore.existing().hasMirror()).isFalse();
+
+        // The next process finds it at its start, and takes it for an interrupted one.
+        run(standby, 0, "mirror NAME --once" + fromPrimary);
+        assertThat(run(standby, OCCUPIED, "restore NAME --from " + backup))
+                .contains("KEYSPACE_MIRRORED", "stop ringkv keyspace mirror");
     }
 
     @Test
