@@ -282,11 +282,12 @@ final class Promotion {
 
     /** Returns the users of the source, unless the mirror does not follow them. */
     private Optional<AccessRules> followUsers() {
-        if (keyspace.getMirror().getWithoutUsers()) {
-            return Optional.empty();
-        }
         // The following process may have installed others meanwhile.
         users.forget();
+        if (keyspace.getMirror().getWithoutUsers()) {
+            users.followWithoutUsers(keyspace.getId(), Objects.requireNonNull(compared));
+            return Optional.empty();
+        }
         return Optional.of(users.follow(keyspace.getId(), Objects.requireNonNull(compared), true));
     }
 

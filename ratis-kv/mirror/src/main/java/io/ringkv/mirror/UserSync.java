@@ -177,11 +177,11 @@ final class UserSync {
     }
 
     /** The lives that the source's name has had, if they concern the certificates of the mirror. */
-    private List<DeletedKeyspace> readLives(Head head) {
+    private List<DeletedKeyspace> readLives(Head head, boolean isExact) {
         if (!target.recordsLineages() || !head.source().getName().equals(target.name())) {
             return List.of();
         }
-        var unused = source.users(true);
+        var unused = source.users(isExact);
         return source.earlierLives();
     }
 
@@ -195,15 +195,19 @@ final class UserSync {
 
     /** Like {@link #prepareForCopy}, for a mirror without users. The former owners of the name stay out of it too. */
     Optional<Runnable> prepareWithoutUsers(Head head, Runnable check) {
-        List<DeletedKeyspace> lives = readLives(head);
+        List<DeletedKeyspace> lives = readLives(head, true);
         return lives.isEmpty() ? Optional.empty() : Optional.of(prepareLives(List.of(), lives, check));
     }
 
-    /** For a mirror without users: tells the former owners of the name once after each {@link #forget}. */
+    /** For a mirror without users: tells the former owners of the name after a change or {@link #forget}. */
     void followWithoutUsers(long id, Head verified) {
-        if (toldLives == null) {
-            prepareWithoutUsers(verified, () -> requireMirror(id, verified)).ifPresent(Runnable::run);
-            toldLives = source.earlierLives();
+        if (toldLives == null || !toldLives.equals(readLives(verified, false))) {
+            // A promotion may have told later ones than the recent.
+            List<DeletedKeyspace> lives = readLives(verified, true);
+            if (!lives.isEmpty()) {
+                prepareLives(List.of(), lives, () -> requireMirror(id, verified)).run();
+            }
+            toldLives = lives;
         }
     }
 

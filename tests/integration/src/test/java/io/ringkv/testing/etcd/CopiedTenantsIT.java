@@ -195,6 +195,35 @@ final class CopiedTenantsIT {
     }
 
     @Test
+    void aMirrorWithoutUsersFollowsWhichCertificatesItsSourceAccepts() {
+        command(primary, 0, "keyspace create plain");
+        long handover = giveToNextCustomer(primary, "plain");
+        try (RunningMirror mirror = new RunningMirror(standby, "plain --without-users" + fromPrimary)) {
+            mirror.await("plain", keyspace -> keyspace.getMirror().getBeat().getEqualWallMillis() > 0);
+
+            command(primary, 0, "keyspace accept-certificates plain");
+            mirror.await("plain", keyspace -> livesIn(standby, "plain").accepts(handover));
+
+            command(primary, 0, "keyspace accept-certificates plain --off");
+            mirror.await("plain", keyspace -> !livesIn(standby, "plain").accepts(handover));
+        }
+    }
+
+    @Test
+    void thePromotionOfAMirrorWithoutUsersTakesTheLastRefusalOfCertificates() {
+        command(primary, 0, "keyspace create last");
+        long handover = giveToNextCustomer(primary, "last");
+        command(primary, 0, "keyspace accept-certificates last");
+        command(standby, 0, "keyspace mirror last --once --without-users" + fromPrimary);
+        assertThat(admittedIn(standby, "last", handover)).isEqualTo("first next");
+        command(primary, 0, "keyspace accept-certificates last --off");
+
+        command(standby, 0, "keyspace promote last" + fromPrimary);
+
+        assertThat(admittedIn(standby, "last", handover)).isEqualTo("next");
+    }
+
+    @Test
     void aFencedKeyspaceStaysWithItsCustomerUntilTheNextOneIsMirroredBack() {
         String mirrorBack = "keyspace mirror moved --once" + fromStandby;
         command(primary, 0, "keyspace create moved");
