@@ -79,7 +79,11 @@ final class KeyspaceAlarms {
                 .findFirst();
         KeyspaceAdminOp.Builder change = KeyspaceAdminOp.newBuilder();
         if (request.getAction() == AlarmRequest.AlarmAction.ACTIVATE) {
-            change.setRaise(stored.orElse(asTenant));
+            // Only an admin lifts an admin's fence, even if a tenant has raised the same one before.
+            change.setRaise(
+                    call.access().isSignedInAdmin()
+                            ? asTenant.toBuilder().clearByTenant().build()
+                            : stored.orElse(asTenant));
         } else {
             List<AlarmMember> ended = all();
             if (type == AlarmType.NOSPACE) {

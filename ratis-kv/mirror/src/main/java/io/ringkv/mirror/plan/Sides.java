@@ -92,11 +92,20 @@ public record Sides(String name, long id, KeyspaceRecord target, Head source) {
                 || (target.getStoredBytes() == 0 && !target.hasFormerMirror() && !KeyspaceMirrors.isFenced(target));
     }
 
+    /** Whether the target's promotion has reached its source through etcd's API. */
+    boolean wasMovedFromEtcd() {
+        return target.hasFormerMirror()
+                && target.getFormerMirror().getSource().getName().isEmpty();
+    }
+
     private boolean hasMovedHere() {
         KeyspaceMirror former = target.getFormerMirror();
         KeyspaceLineage own = Lineages.of(target);
+        // A tenant can lift a fence that was raised through etcd's API, write, and raise it again.
+        boolean hasLaterWrites = wasMovedFromEtcd() && source.revision() > former.getLastRevision();
         // A planned promotion has seen the source's last revision behind its fence.
         return takesWrites(target)
+                && !hasLaterWrites
                 && ((source.isFencedBy(former.getTag()) && !former.getForced())
                         || (source.alarms().stream()
                                         .anyMatch(alarm -> Lineages.hasEpoch(own, KeyspaceMirrors.tagOf(alarm)))

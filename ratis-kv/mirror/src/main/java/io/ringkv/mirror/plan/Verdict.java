@@ -109,7 +109,10 @@ public record Verdict(
                     describeOpen(target) + " Its source, " + source.describe()
                             + ", has a fence that its tenant can still lift. Run the command again to seal it.");
         } else if (relation == Relation.MOVED_HERE) {
-            return promoted(target, "Its source, " + source.describe() + ", is fenced and must stay so.");
+            String risk = sides.wasMovedFromEtcd()
+                    ? " An etcd's root can disarm that fence, so stop the source or keep its clients away."
+                    : "";
+            return promoted(target, "Its source, " + source.describe() + ", is fenced and must stay so." + risk);
         }
         String text = source.takesWrites()
                 ? "The keyspace " + name + " and " + source.describe() + " both take writes, and have diverged."

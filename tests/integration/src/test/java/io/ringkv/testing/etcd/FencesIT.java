@@ -14,6 +14,7 @@ import io.ringkv.client.Keyspaces;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.Feature;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.mirror.MirrorSource;
 import io.ringkv.mirror.PromotionOptions;
@@ -234,8 +235,7 @@ final class FencesIT {
                 .forEach(alarm -> port.ask(MaintenanceGrpc.getAlarmMethod(), "action: DEACTIVATE " + alarm));
     }
 
-    @Test
-    void aTenantCannotLiftASealedFenceButAnAdminCan() {
+    private void addRootAndAdmin() {
         setRoot(Keyspaces.of(primary.client()), "secret");
         User.Builder admin = User.newBuilder()
                 .addRoles("admin")
@@ -250,6 +250,11 @@ final class FencesIT {
                                 .build(),
                         PortClient.WAIT)
                 .join();
+    }
+
+    @Test
+    void aTenantCannotLiftASealedFenceButAnAdminCan() {
+        addRootAndAdmin();
         move(primary, standby);
 
         try (PortClient root = signIn(primary, "root", "secret")) {
@@ -350,6 +355,47 @@ final class FencesIT {
                         }
                     })
                     .one("shop", source);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTenantCannotLiftAFenceThatAnAdminHasRaisedOnTheEtcdPort(boolean isTenantFirst) {
+        addRootAndAdmin();
+        String raise = "action: ACTIVATE alarm: CORRUPT memberID: "
+                + KeyspaceMirrors.fenceOf(KeyspaceMirror.newBuilder().setTag(1).build());
+        try (PortClient root = signIn(primary, "root", "secret");
+                PortClient boss = signIn(primary, "boss", "own")) {
+            if (isTenantFirst) {
+                root.ask(MaintenanceGrpc.getAlarmMethod(), raise);
+            }
+            boss.ask(MaintenanceGrpc.getAlarmMethod(), raise);
+
+            assertThatThrownBy(() -> disarm(root)).hasMessageContaining("--lift-fence");
+            assertThat(stateOf(primary)).isEqualTo("FENCED");
+
+            disarm(boss);
+            assertThat(stateOf(primary)).isEqualTo("OPEN");
+        } finally {
+            command(primary, 0, "user delete boss");
+        }
+    }
+
+    @Test
+    void aLaterCommandFindsTheWritesOfATenantThatHasRaisedItsFenceAgain() {
+        try (PortClient port = portOf(primary)) {
+            command(standby, 0, "keyspace mirror shop --once --without-users --from-etcd " + port.address);
+            assertThat(command(standby, 0, "keyspace promote shop")).contains("root can disarm that fence");
+            AlarmMember fence =
+                    port.ask(MaintenanceGrpc.getAlarmMethod(), "action: GET").getAlarms(0);
+            disarm(port);
+            port.put("late", "1");
+            port.ask(MaintenanceGrpc.getAlarmMethod(), "action: ACTIVATE " + fence);
+        }
+
+        for (String from : List.of("", fromPrimary)) {
+            assertThat(command(standby, ErrorCode.SAFETY_REFUSED.exitCode().value(), "keyspace promote shop" + from))
+                    .contains("has diverged");
         }
     }
 
