@@ -175,10 +175,12 @@ public final class ClusterMethods {
     /**
      * Finds the alarms with a linearizable read. A health check must not wait for the manager, so it takes the last
      * status.
+     *
+     * @param mayBeAbsent whether a keyspace that does not exist has no alarms, in place of a failure
      */
-    public CompletableFuture<List<AlarmType>> alarms(EtcdConnection.Port port, RemoteKeyspace keyspace) {
+    public CompletableFuture<List<AlarmType>> alarms(RemoteKeyspace keyspace, boolean mayBeAbsent) {
         var unused = refreshed();
-        return orAbsent(port, describe(keyspace::read)).thenApply(found -> {
+        return orAbsent(mayBeAbsent, describe(keyspace::read)).thenApply(found -> {
             KeyspaceMirrors.requireSource(found);
             return alarms(found).all().stream().map(AlarmMember::getAlarm).toList();
         });
@@ -186,9 +188,9 @@ public final class ClusterMethods {
 
     /** The shared port serves all keyspaces, so it is healthy without its own. The record then has no fields. */
     private static CompletableFuture<KeyspaceRecord> orAbsent(
-            EtcdConnection.Port port, CompletableFuture<KeyspaceRecord> described) {
+            boolean mayBeAbsent, CompletableFuture<KeyspaceRecord> described) {
         return described.exceptionallyCompose(
-                failure -> port.isShared() && Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
+                failure -> mayBeAbsent && Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
                         ? CompletableFuture.completedFuture(KeyspaceRecord.getDefaultInstance())
                         : CompletableFuture.failedFuture(failure));
     }
@@ -215,7 +217,7 @@ public final class ClusterMethods {
     public CompletableFuture<String> metrics(EtcdConnection.Port port, RemoteKeyspace remote) {
         SerializableReads reads = remote.serializableReads();
         KeyspaceMetrics counts = metrics.of(port.keyspace());
-        return orAbsent(port, describeWithoutQuorum(reads)).thenCombine(refreshed(), (keyspace, done) -> {
+        return orAbsent(port.isShared(), describeWithoutQuorum(reads)).thenCombine(refreshed(), (keyspace, done) -> {
             KeyspaceHealth health = new KeyspaceHealth(keyspace, known);
             ServerStatus own = self.get();
             long id = own.getServer().getServerId();

@@ -108,9 +108,7 @@ public final class Connections {
                         200,
                         new TreeMap<>(
                                 Map.of("etcdserver", version, "etcdcluster", version.replaceFirst("[0-9]+$", "0")))));
-        new MonitoringRoutes(
-                        methods.cluster(), port, () -> server.keyspaces().apply(port.keyspace()), server.isServing())
-                .addTo(routes);
+        new MonitoringRoutes(methods.cluster(), client).addTo(routes);
         return routes;
     }
 }

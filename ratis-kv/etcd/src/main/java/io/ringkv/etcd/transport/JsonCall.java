@@ -60,11 +60,16 @@ final class JsonCall implements EtcdCall.Transport, BodyStream {
                 ? 2L * request.body().size()
                 : 0;
         request.memory().need(requestBytes);
-        String token = Objects.requireNonNullElse(
-                request.header("Authorization"), request.headers().get("Grpc-Metadata-Token", ""));
+        String token = tokenOf(request);
         this.call =
                 EtcdCall.start(client, route, token, "true".equals(request.header("Grpc-Metadata-Hasleader")), this);
         call.prepayByConnection(requestBytes, request.body().size());
+    }
+
+    /** Empty if the request has none. */
+    static String tokenOf(Request request) {
+        return Objects.requireNonNullElse(
+                request.header("Authorization"), request.headers().get("Grpc-Metadata-Token", ""));
     }
 
     CompletableFuture<Response> run(Bytes body) {

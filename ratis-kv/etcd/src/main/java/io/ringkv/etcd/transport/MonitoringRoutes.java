@@ -5,6 +5,7 @@ import io.ringkv.etcd.api.ClusterMethods;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
+import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
 import io.ringkv.gateway.http.Routes;
 import io.ringkv.metrics.ProcessMetrics;
@@ -13,55 +14,52 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 
 /**
  * The health checks and metrics of a port's own keyspace. As in etcd they need no user, so they show no key and no
- * name.
+ * name. A health check with the token or certificate of another keyspace's user is about that keyspace.
  */
 final class MonitoringRoutes {
     private final ClusterMethods cluster;
-    private final EtcdConnection.Port port;
-    private final Supplier<RemoteKeyspace> keyspace;
-    private final BooleanSupplier isServing;
+    private final EtcdConnection client;
 
-    MonitoringRoutes(
-            ClusterMethods cluster,
-            EtcdConnection.Port port,
-            Supplier<RemoteKeyspace> keyspace,
-            BooleanSupplier isServing) {
+    MonitoringRoutes(ClusterMethods cluster, EtcdConnection client) {
         this.cluster = cluster;
-        this.port = port;
-        this.keyspace = keyspace;
-        this.isServing = isServing;
+        this.client = client;
+    }
+
+    private RemoteKeyspace ownKeyspace() {
+        return client.server().keyspaces().apply(client.port().keyspace());
     }
 
     void addTo(Routes routes) {
         routes.getPublic("/livez", request -> Response.text(200, "ok\n"));
-        routes.addPublic("GET", "/health", request -> health(request.query()));
+        routes.addPublic("GET", "/health", request -> health(request, request.query()));
         // A full keyspace is ready, because only its clients can make room.
         routes.addPublic(
                 "GET",
                 "/readyz",
-                request -> isServing.getAsBoolean()
-                        ? health(request.query() + "&exclude=NOSPACE")
+                request -> client.server().isServing().getAsBoolean()
+                        ? health(request, request.query() + "&exclude=NOSPACE")
                         : CompletableFuture.completedFuture(report("ringkv: the server is starting or stopping")));
         routes.addPublic(
                 "GET",
                 "/metrics",
-                request -> cluster.metrics(port, keyspace.get())
+                request -> cluster.metrics(client.port(), ownKeyspace())
                         .thenApply(text ->
                                 Response.of(200, ProcessMetrics.CONTENT_TYPE, text.getBytes(StandardCharsets.UTF_8))));
     }
 
     /** The serializable check is a liveness probe, which must not restart a server whose peers have failed. */
-    private CompletableFuture<Response> health(String query) {
+    private CompletableFuture<Response> health(Request request, String query) {
         // Request.parameters would refuse a second exclude.
         List<String> parameters = List.of(query.split("&", -1));
         CompletableFuture<List<AlarmType>> read = parameters.contains("serializable=true")
                 ? CompletableFuture.completedFuture(List.of())
-                : cluster.alarms(port, keyspace.get());
+                : client.otherKeyspaceOf(JsonCall.tokenOf(request), request.path())
+                        .thenCompose(other -> cluster.alarms(
+                                other.orElseGet(this::ownKeyspace),
+                                other.isEmpty() && client.port().isShared()));
         return read.handle((alarms, failure) -> {
             String reason = failure != null
                     ? String.valueOf(EtcdError.statusOf(failure).getDescription())

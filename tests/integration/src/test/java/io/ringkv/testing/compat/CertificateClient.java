@@ -19,11 +19,11 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /** Calls the etcd port with a certificate that carries only a name. One in a fixture would expire. */
-final class CertificateClient {
+public final class CertificateClient {
     private final HttpClient http;
 
     /** @param tls the directory of the cluster's CA */
-    CertificateClient(Path tls, String commonName) throws IOException, GeneralSecurityException {
+    public CertificateClient(Path tls, String commonName) throws IOException, GeneralSecurityException {
         new CertificateAuthority(tls, Instant.now(), new SecureRandom())
                 .issueClient("user", commonName, Duration.ofDays(1));
         Certificate own = PemFile.read(tls.resolve("user.crt")).certificates().get(0);
@@ -49,6 +49,16 @@ final class CertificateClient {
                 .proxy(HttpClient.Builder.NO_PROXY)
                 .sslContext(context)
                 .build();
+    }
+
+    /** Returns the HTTP status of a GET. */
+    public int statusOf(String address, String path) {
+        HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + address + path))
+                .timeout(PortRequests.TIMEOUT)
+                .build();
+        return http.sendAsync(request, HttpResponse.BodyHandlers.discarding())
+                .join()
+                .statusCode();
     }
 
     /** Sends a request of the form {@code ROUTE BODY}, with single quotes in the body, and returns the reply's body. */

@@ -33,12 +33,15 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.Passwords;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.compat.PortRequests;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -102,8 +105,12 @@ final class FencesIT {
     }
 
     private static void move(EmbeddedCluster from, EmbeddedCluster to) {
-        command(to, 0, "keyspace mirror --all --once --from-cluster " + from.endpoints());
-        command(to, 0, "keyspace promote --all");
+        move(from, to, "--all");
+    }
+
+    private static void move(EmbeddedCluster from, EmbeddedCluster to, String which) {
+        command(to, 0, "keyspace mirror " + which + " --once --from-cluster " + from.endpoints());
+        command(to, 0, "keyspace promote " + which);
     }
 
     private static Workers workersOf(EmbeddedCluster cluster) {
@@ -225,6 +232,35 @@ final class FencesIT {
 
         try (PortClient root = signIn(standby, "root", "secret")) {
             assertThat(keysOf(root)).containsExactly("early");
+        }
+    }
+
+    private static List<Integer> healthOf(PortClient port, String token) {
+        return Stream.of("GET /health", "GET /readyz")
+                .map(request -> PortRequests.http(port.address, request, token, BodyHandlers.discarding())
+                        .statusCode())
+                .distinct()
+                .toList();
+    }
+
+    @Test
+    void aHealthCheckWithATokenFollowsTheKeyspaceOfItsUser() {
+        Keyspaces.of(primary.client())
+                .create("other", KeyspaceSettings.defaults().withRootPassword("secret"))
+                .join();
+        try (PortClient port = portOf(primary)) {
+            String token = port.ask(AuthGrpc.getAuthenticateMethod(), "name: 'other/root' password: 'secret'")
+                    .getToken();
+            assertThat(healthOf(port, token)).containsExactly(200);
+
+            move(primary, standby, "other");
+            assertThat(healthOf(port, token)).containsExactly(503);
+            assertThat(healthOf(port, "")).containsExactly(200);
+
+            command(primary, 0, "keyspace set other --lift-fence");
+            move(primary, standby, "shop");
+            assertThat(healthOf(port, token)).containsExactly(200);
+            assertThat(healthOf(port, "")).containsExactly(503);
         }
     }
 

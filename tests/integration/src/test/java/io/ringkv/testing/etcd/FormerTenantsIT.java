@@ -36,6 +36,7 @@ import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.support.restore.Restore;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.compat.CertificateClient;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -152,6 +153,21 @@ final class FormerTenantsIT {
         assertThat(former.all().getCount()).isOne();
         run("keyspace accept-certificates shop --off");
         assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+    }
+
+    @Test
+    void theHealthCheckOfAFormerCustomerFails() throws Exception {
+        create("probed");
+        CertificateClient former = new CertificateClient(cluster.tlsDirectory(), "probed/root");
+        String address = issue("probed/root").address;
+        assertThat(former.statusOf(address, "/health")).isEqualTo(200);
+
+        run("keyspace delete probed --yes");
+        assertThat(former.statusOf(address, "/health")).isEqualTo(503);
+
+        create("probed");
+        assertThat(former.statusOf(address, "/health")).isEqualTo(503);
+        assertThat(former.statusOf(address, "/health?serializable=true")).isEqualTo(200);
     }
 
     private static String idOf(String name) {
