@@ -205,7 +205,8 @@ final class UserSync {
             // A promotion may have told later ones than the recent.
             List<DeletedKeyspace> lives = readLives(verified, true);
             if (!lives.isEmpty()) {
-                prepareLives(List.of(), lives, () -> requireMirror(id, verified)).run();
+                prepareLives(List.of(), lives, () -> requireMirror(id, verified))
+                        .run();
             }
             toldLives = lives;
         }

@@ -85,7 +85,8 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
 
     /** Returns the record that the name has now. */
     private KeyspaceRecord endFormer() {
-        KeyspaceRecord former = Waits.result(Objects.requireNonNull(keyspace).calls().describe());
+        KeyspaceRecord former =
+                Waits.result(Objects.requireNonNull(keyspace).calls().describe());
         Waits.result(lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn));
         return former;
     }

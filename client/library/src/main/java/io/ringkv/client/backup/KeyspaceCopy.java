@@ -137,7 +137,10 @@ public final class KeyspaceCopy {
         return replace(unfenced(), source, wanted, deletedKeys, whileClosed);
     }
 
-    /** The present record, unless it is fenced or an open mirror. Below feature level 7, the shard would let a load replace a fence. */
+    /**
+     * The present record, unless it is fenced or an open mirror. Below feature level 7, the shard would let a load
+     * replace a fence.
+     */
     private KeyspaceRecord unfenced() {
         KeyspaceRecord former = Waits.result(calls.describe());
         if (former.getState() == State.OPEN && KeyspaceMirrors.isFenced(former)) {

@@ -249,7 +249,8 @@ final class DeletedSourcesIT {
     void aRunningProcessLeavesARestoreThatHasBegunAfterIt(@TempDir Path backup) {
         command(primary, 0, "backup create " + backup);
         run(standby, 0, "promote NAME --force");
-        KeyspaceCopy restore = new KeyspaceCopy(Shards.of(standby.client()).keyspace(name, PortClient.WAIT), Progress.NONE);
+        KeyspaceCopy restore =
+                new KeyspaceCopy(Shards.of(standby.client()).keyspace(name, PortClient.WAIT), Progress.NONE);
         run(standby, 0, "delete NAME --yes --keep-users");
 
         assertThatThrownBy(() -> mirrorOnce(() -> restore.fill(
