@@ -11,6 +11,7 @@ import io.ringkv.mirror.plan.NameHistory;
 import io.ringkv.mirror.plan.Sides;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.ArrayList;
@@ -38,6 +39,9 @@ final class MirrorStart {
     private final Consumer<String> problems;
     private final Replacement replacement;
     private boolean wantsHistory = true;
+
+    /** The id of the target's record when this process first read both sides. */
+    private @Nullable Long firstId;
 
     /**
      * @param owned receives the id of the keyspace whenever this process has come to own it, and 0 when it has deleted
@@ -91,10 +95,10 @@ final class MirrorStart {
                 case ADOPT ->
                     target.send(keyspace.getId(), step().setAdopt(sides.source().source()));
                 case FIRST_COPY -> {
-                    return Sides.takesWrites(keyspace)
-                                    && users.historyOf(sides).mayHaveOtherOwner(!options.withoutUsers())
-                            ? new Result(sides, sides.otherOwner(), false)
-                            : ready(copyFirst(sides), sides);
+                    Optional<Result> result = copyIfFree(sides);
+                    if (result.isPresent()) {
+                        return result.get();
+                    }
                 }
                 case COPY_AGAIN -> {
                     String cause = evidence.detail().isEmpty() ? replayFailure : evidence.detail();
@@ -118,9 +122,18 @@ final class MirrorStart {
 
     private Sides observe() {
         Sides sides = target.beside(source);
+        if (firstId == null) {
+            firstId = sides.target().getId();
+        }
         if (!sides.source().isOpen()) {
             users.shutOutLaterOwners(sides);
             throw SourceCluster.notOpen(sides.source());
+        } else if (sides.isBeingLoaded() && sides.target().getId() != firstId) {
+            // No record says whether a load still runs. An admin has started this one later than the process.
+            throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
+                    .sentence("A restore or an import is loading the keyspace " + target.name())
+                    .advice("If that was interrupted, run it again, or run ringkv keyspace delete here")
+                    .build();
         }
         return sides;
     }
@@ -194,6 +207,24 @@ final class MirrorStart {
         if (keyspace.getMirror().getOwner() != options.owner()) {
             throw new RingKvException(
                     ErrorCode.KEYSPACE_NOT_FOUND, "The mirror " + target.name() + " was deleted or taken over");
+        }
+    }
+
+    /** Returns nothing if another keyspace has got the name meanwhile, for which the decision must be made again. */
+    private Optional<Result> copyIfFree(Sides sides) {
+        KeyspaceRecord checked = sides.target();
+        boolean exists = checked.getState() == State.OPEN || checked.getState() == State.LOADING;
+        if (exists && !checked.hasMirror() && users.historyOf(sides).mayHaveOtherOwner(!options.withoutUsers())) {
+            return Optional.of(new Result(sides, sides.otherOwner(), false));
+        }
+        target.copy.replaceOnly(checked);
+        try {
+            return Optional.of(ready(copyFirst(sides), sides));
+        } catch (RingKvException e) {
+            if (e.code() != ErrorCode.KEYSPACE_EXISTS || target.describe().getId() == checked.getId()) {
+                throw e;
+            }
+            return Optional.empty();
         }
     }
 

@@ -177,11 +177,11 @@ final class UserSync {
     }
 
     /** The lives that the source's name has had, if they concern the certificates of the mirror. */
-    private List<DeletedKeyspace> readLives(Head head) {
+    private List<DeletedKeyspace> readLives(Head head, boolean isExact) {
         if (!target.recordsLineages() || !head.source().getName().equals(target.name())) {
             return List.of();
         }
-        var unused = source.users(true);
+        var unused = source.users(isExact);
         return source.earlierLives();
     }
 
@@ -195,15 +195,20 @@ final class UserSync {
 
     /** Like {@link #prepareForCopy}, for a mirror without users. The former owners of the name stay out of it too. */
     Optional<Runnable> prepareWithoutUsers(Head head, Runnable check) {
-        List<DeletedKeyspace> lives = readLives(head);
+        List<DeletedKeyspace> lives = readLives(head, true);
         return lives.isEmpty() ? Optional.empty() : Optional.of(prepareLives(List.of(), lives, check));
     }
 
-    /** For a mirror without users: tells the former owners of the name once after each {@link #forget}. */
+    /** For a mirror without users: tells the former owners of the name after a change or {@link #forget}. */
     void followWithoutUsers(long id, Head verified) {
-        if (toldLives == null) {
-            prepareWithoutUsers(verified, () -> requireMirror(id, verified)).ifPresent(Runnable::run);
-            toldLives = source.earlierLives();
+        if (toldLives == null || !toldLives.equals(readLives(verified, false))) {
+            // A promotion may have told later ones than the recent.
+            List<DeletedKeyspace> lives = readLives(verified, true);
+            if (!lives.isEmpty()) {
+                prepareLives(List.of(), lives, () -> requireMirror(id, verified))
+                        .run();
+            }
+            toldLives = lives;
         }
     }
 
@@ -216,8 +221,9 @@ final class UserSync {
             return;
         }
         List<DeletedKeyspace> lives = historyOf(sides).toRecord();
+        // The ticket orders only the changes in the target's cluster, so only its rules are read again.
         Runnable check = () -> {
-            if (!historyOf(target.beside(source)).toRecord().equals(lives)) {
+            if (!withOwnRules(target.beside(source)).toRecord().equals(lives)) {
                 throw new RingKvException(ErrorCode.CONDITION_FAILED, "The keyspace " + target.name() + " has changed");
             }
         };
@@ -231,6 +237,10 @@ final class UserSync {
         if (!sides.source().isEtcd()) {
             var unused = source.users(true);
         }
+        return withOwnRules(sides);
+    }
+
+    private NameHistory withOwnRules(Sides sides) {
         return new NameHistory(sides, Waits.result(target.users.read(target.name())), source.earlierLives());
     }
 

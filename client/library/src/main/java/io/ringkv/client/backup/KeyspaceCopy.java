@@ -24,6 +24,7 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
@@ -46,6 +47,7 @@ public final class KeyspaceCopy {
 
     private final KeyspaceCalls calls;
     private final Progress progress;
+    private OptionalLong checkedId = OptionalLong.empty();
 
     public KeyspaceCopy(KeyspaceCalls calls, Progress progress) {
         this.calls = calls;
@@ -102,6 +104,14 @@ public final class KeyspaceCopy {
     }
 
     /**
+     * Makes later loads fail with KEYSPACE_EXISTS if the name has had another keyspace since this record, for which the
+     * caller has decided what becomes of the users and certificates.
+     */
+    public void replaceOnly(KeyspaceRecord checked) {
+        checkedId = OptionalLong.of(checked.getId());
+    }
+
+    /**
      * Creates the keyspace from a source. It takes the place of an empty one, and of what an interrupted load has left.
      *
      * @param deletedKeys what the revision has deleted in the source, for watches that start there
@@ -127,13 +137,22 @@ public final class KeyspaceCopy {
         return replace(unfenced(), source, wanted, deletedKeys, whileClosed);
     }
 
-    /** The present record, unless it has a fence. Below feature level 7, the shard would let a load replace that. */
+    /**
+     * The present record, unless it is fenced or an open mirror. Below feature level 7, the shard would let a load
+     * replace a fence.
+     */
     private KeyspaceRecord unfenced() {
         KeyspaceRecord former = Waits.result(calls.describe());
         if (former.getState() == State.OPEN && KeyspaceMirrors.isFenced(former)) {
             throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
                     .sentence("The keyspace " + calls.name() + " is fenced, because another one has taken over from it")
                     .advice("Use that one, choose another name, or run ringkv keyspace delete")
+                    .build();
+        } else if (former.getState() == State.OPEN && former.hasMirror()) {
+            throw RingKvException.builder(ErrorCode.KEYSPACE_MIRRORED)
+                    .sentence("The keyspace " + calls.name() + " is a mirror, which its process copies again after a"
+                            + " deletion")
+                    .advice("Choose another name, or stop ringkv keyspace mirror and then run ringkv keyspace delete")
                     .build();
         }
         return former;
@@ -145,6 +164,12 @@ public final class KeyspaceCopy {
             KeyspaceAdminOp.Create wanted,
             List<ByteString> deletedKeys,
             Runnable whileClosed) {
+        if (checkedId.orElse(former.getId()) != former.getId()) {
+            throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
+                    .sentence("Another keyspace " + calls.name() + " was created while this command ran")
+                    .advice("Check whose it is, and run the command again")
+                    .build();
+        }
         KeyspaceAdminOp.Create.Builder create = wanted.toBuilder().setFormerId(former.getId());
         if (former.getState() != State.DELETED) {
             awaitFreeName(calls.administer(

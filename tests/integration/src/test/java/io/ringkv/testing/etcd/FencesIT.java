@@ -14,6 +14,7 @@ import io.ringkv.client.Keyspaces;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.Feature;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.mirror.MirrorSource;
 import io.ringkv.mirror.PromotionOptions;
@@ -32,12 +33,15 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.Passwords;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.compat.PortRequests;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -101,8 +105,12 @@ final class FencesIT {
     }
 
     private static void move(EmbeddedCluster from, EmbeddedCluster to) {
-        command(to, 0, "keyspace mirror --all --once --from-cluster " + from.endpoints());
-        command(to, 0, "keyspace promote --all");
+        move(from, to, "--all");
+    }
+
+    private static void move(EmbeddedCluster from, EmbeddedCluster to, String which) {
+        command(to, 0, "keyspace mirror " + which + " --once --from-cluster " + from.endpoints());
+        command(to, 0, "keyspace promote " + which);
     }
 
     private static Workers workersOf(EmbeddedCluster cluster) {
@@ -227,6 +235,35 @@ final class FencesIT {
         }
     }
 
+    private static List<Integer> healthOf(PortClient port, String token) {
+        return Stream.of("GET /health", "GET /readyz")
+                .map(request -> PortRequests.http(port.address, request, token, BodyHandlers.discarding())
+                        .statusCode())
+                .distinct()
+                .toList();
+    }
+
+    @Test
+    void aHealthCheckWithATokenFollowsTheKeyspaceOfItsUser() {
+        Keyspaces.of(primary.client())
+                .create("other", KeyspaceSettings.defaults().withRootPassword("secret"))
+                .join();
+        try (PortClient port = portOf(primary)) {
+            String token = port.ask(AuthGrpc.getAuthenticateMethod(), "name: 'other/root' password: 'secret'")
+                    .getToken();
+            assertThat(healthOf(port, token)).containsExactly(200);
+
+            move(primary, standby, "other");
+            assertThat(healthOf(port, token)).containsExactly(503);
+            assertThat(healthOf(port, "")).containsExactly(200);
+
+            command(primary, 0, "keyspace set other --lift-fence");
+            move(primary, standby, "shop");
+            assertThat(healthOf(port, token)).containsExactly(200);
+            assertThat(healthOf(port, "")).containsExactly(503);
+        }
+    }
+
     /** Does what {@code etcdctl alarm disarm} does. */
     private static void disarm(PortClient port) {
         port.ask(MaintenanceGrpc.getAlarmMethod(), "action: GET")
@@ -234,8 +271,7 @@ final class FencesIT {
                 .forEach(alarm -> port.ask(MaintenanceGrpc.getAlarmMethod(), "action: DEACTIVATE " + alarm));
     }
 
-    @Test
-    void aTenantCannotLiftASealedFenceButAnAdminCan() {
+    private void addRootAndAdmin() {
         setRoot(Keyspaces.of(primary.client()), "secret");
         User.Builder admin = User.newBuilder()
                 .addRoles("admin")
@@ -250,6 +286,11 @@ final class FencesIT {
                                 .build(),
                         PortClient.WAIT)
                 .join();
+    }
+
+    @Test
+    void aTenantCannotLiftASealedFenceButAnAdminCan() {
+        addRootAndAdmin();
         move(primary, standby);
 
         try (PortClient root = signIn(primary, "root", "secret")) {
@@ -350,6 +391,47 @@ final class FencesIT {
                         }
                     })
                     .one("shop", source);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTenantCannotLiftAFenceThatAnAdminHasRaisedOnTheEtcdPort(boolean isTenantFirst) {
+        addRootAndAdmin();
+        String raise = "action: ACTIVATE alarm: CORRUPT memberID: "
+                + KeyspaceMirrors.fenceOf(KeyspaceMirror.newBuilder().setTag(1).build());
+        try (PortClient root = signIn(primary, "root", "secret");
+                PortClient boss = signIn(primary, "boss", "own")) {
+            if (isTenantFirst) {
+                root.ask(MaintenanceGrpc.getAlarmMethod(), raise);
+            }
+            boss.ask(MaintenanceGrpc.getAlarmMethod(), raise);
+
+            assertThatThrownBy(() -> disarm(root)).hasMessageContaining("--lift-fence");
+            assertThat(stateOf(primary)).isEqualTo("FENCED");
+
+            disarm(boss);
+            assertThat(stateOf(primary)).isEqualTo("OPEN");
+        } finally {
+            command(primary, 0, "user delete boss");
+        }
+    }
+
+    @Test
+    void aLaterCommandFindsTheWritesOfATenantThatHasRaisedItsFenceAgain() {
+        try (PortClient port = portOf(primary)) {
+            command(standby, 0, "keyspace mirror shop --once --without-users --from-etcd " + port.address);
+            assertThat(command(standby, 0, "keyspace promote shop")).contains("root can disarm that fence");
+            AlarmMember fence =
+                    port.ask(MaintenanceGrpc.getAlarmMethod(), "action: GET").getAlarms(0);
+            disarm(port);
+            port.put("late", "1");
+            port.ask(MaintenanceGrpc.getAlarmMethod(), "action: ACTIVATE " + fence);
+        }
+
+        for (String from : List.of("", fromPrimary)) {
+            assertThat(command(standby, ErrorCode.SAFETY_REFUSED.exitCode().value(), "keyspace promote shop" + from))
+                    .contains("has diverged");
         }
     }
 
