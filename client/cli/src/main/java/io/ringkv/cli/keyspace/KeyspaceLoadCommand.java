@@ -71,11 +71,12 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
                 install.run();
             };
         }
+        Waits.result(lives().requireSameOwner(describe(), sourceIds));
         copy.omit(source);
         try {
             var unused = endFormer();
         } catch (RingKvException e) {
-            // Without users, a load needs no manager.
+            // Without users, a load under a free name needs no manager.
             warn("It could not be checked that the access to a former keyspace " + name() + " has ended. "
                     + e.getMessage());
         }
@@ -84,8 +85,12 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
 
     /** Returns the record that the name has now. */
     private KeyspaceRecord endFormer() {
-        KeyspaceRecord former = Waits.result(Objects.requireNonNull(calls).describe());
+        KeyspaceRecord former = describe();
         Waits.result(lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn));
         return former;
+    }
+
+    private KeyspaceRecord describe() {
+        return Waits.result(Objects.requireNonNull(calls).describe());
     }
 }

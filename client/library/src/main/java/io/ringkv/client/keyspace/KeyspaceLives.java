@@ -5,6 +5,7 @@ import io.ringkv.client.ClusterAdmin;
 import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
@@ -218,12 +219,47 @@ public final class KeyspaceLives {
         if (!areRecorded() || present.getState() == KeyspaceRecord.State.DELETED) {
             return keepsLaterOwner(sourceIds);
         }
-        return rules().thenApply(rules -> {
+        return rules().thenApply(rules -> mayHaveOtherOwner(rules, present, sourceIds));
+    }
+
+    private boolean mayHaveOtherOwner(AccessRules rules, KeyspaceRecord present, List<Long> sourceIds) {
+        List<DeletedKeyspace> lives = KeyspaceRules.deleted(rules, keyspace.name());
+        return indexOfEnd(lives, sourceIds) >= 0
+                || (!lives.stream().allMatch(DeletedKeyspace::getAccepted)
+                        && Collections.disjoint(idsOf(present), sourceIds)
+                        && hasUsers(rules));
+    }
+
+    private boolean hasUsers(AccessRules rules) {
+        return KeyspaceRules.of(rules, keyspace.name()).getUsersCount() > 0;
+    }
+
+    /**
+     * Fails with {@code KEYSPACE_EXISTS} if a restore that leaves the users as they are would take the place of a
+     * keyspace that {@linkplain #mayHaveOtherOwner(KeyspaceRecord, List) may have another owner}. Both owners would
+     * then have access.
+     */
+    public CompletableFuture<?> requireSameOwner(KeyspaceRecord present, List<Long> sourceIds) {
+        if (!areRecorded() || present.getState() == KeyspaceRecord.State.DELETED || sourceIds.isEmpty()) {
+            return CompletableFuture.allOf();
+        }
+        return rules().thenAccept(rules -> {
+            // An interrupted restore leaves this. Any users or grants may be those of a keyspace that it has replaced.
+            boolean isUnusedCopy = !Collections.disjoint(idsOf(present), sourceIds)
+                    && !hasUsers(rules)
+                    && KeyspaceRules.rolesInto(rules, keyspace.name()).isEmpty();
             List<DeletedKeyspace> lives = KeyspaceRules.deleted(rules, keyspace.name());
-            return indexOfEnd(lives, sourceIds) >= 0
-                    || (!lives.stream().allMatch(DeletedKeyspace::getAccepted)
-                            && Collections.disjoint(idsOf(present), sourceIds)
-                            && KeyspaceRules.of(rules, keyspace.name()).getUsersCount() > 0);
+            // As after --keep-users or accept-certificates.
+            boolean isHandedOver = indexOfEnd(lives, sourceIds) < 0
+                    && lives.stream().anyMatch(life -> !Collections.disjoint(life.getIdsList(), sourceIds));
+            if (!isUnusedCopy && !isHandedOver && mayHaveOtherOwner(rules, present, sourceIds)) {
+                throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
+                        .sentence("The name " + keyspace.name() + " has been used again, so its keyspace may have"
+                                + " another owner than the one in the backup, who could then read the restored keys")
+                        .advice("Restore it under another name, or run ringkv keyspace delete " + keyspace.name()
+                                + " first. If the owner is the same, delete it with --keep-users")
+                        .build();
+            }
         });
     }
 

@@ -2,8 +2,16 @@ package io.ringkv.testing.etcd;
 
 import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.ringkv.auth.rules.DeletedLives;
+import io.ringkv.client.KeyspaceSettings;
+import io.ringkv.client.Keyspaces;
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
@@ -15,6 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** A backup is older than the cluster, and its restore lets no other owner of the name in. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class RestoredTenantsIT {
+    private static final int EXISTS = ErrorCode.KEYSPACE_EXISTS.exitCode().value();
+
     private final EmbeddedCluster cluster =
             EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(1));
 
@@ -86,5 +96,81 @@ final class RestoredTenantsIT {
         assertThat(run("keyspace restore kept --with-users --from " + backup)).contains("grants have ended");
         assertThat(livesOf("kept").accepts(first)).isTrue();
         assertThat(livesOf("kept").accepts(second)).isFalse();
+    }
+
+    @Test
+    void theEmptyKeyspaceOfALaterOwnerGetsNoKeysOfTheBackup(@TempDir Path backup) {
+        String restore = "keyspace restore empty --from " + backup;
+        run("keyspace create empty");
+        run("backup create " + backup);
+        long first = delete("empty", "");
+        run("keyspace create empty");
+        long id = RunningMirror.describe(cluster, "empty").getId();
+
+        assertThat(command(cluster, EXISTS, restore)).contains("may have another owner");
+        assertThat(RunningMirror.describe(cluster, "empty").getId()).isEqualTo(id);
+        assertThat(livesOf("empty").accepts(first)).isFalse();
+
+        long second = delete("empty", "");
+        run(restore);
+        assertThat(livesOf("empty").accepts(first)).isTrue();
+        assertThat(livesOf("empty").accepts(second)).isFalse();
+    }
+
+    @Test
+    void anOwnerGetsItsBackupIntoItsOwnEmptyKeyspace(@TempDir Path backup) {
+        run("keyspace create own");
+        long former = delete("own", "");
+        createWithRoot("own");
+        run("backup create " + backup);
+        run("keyspace restore own --from " + backup);
+
+        delete("own", " --keep-users");
+        run("keyspace create own");
+        run("keyspace restore own --from " + backup);
+
+        assertThat(livesOf("own").accepts(former)).isFalse();
+    }
+
+    @Test
+    void anInterruptedRestoreIsRepeatedUnlessALaterOwnerHasLeftUsers(@TempDir Path backup) {
+        String restore = "keyspace restore broken --from " + backup;
+        run("keyspace create broken");
+        run("backup create " + backup);
+        long first = delete("broken", "");
+        interruptRestore("broken", backup);
+
+        run(restore);
+        assertThat(livesOf("broken").accepts(first)).isTrue();
+
+        delete("broken", "");
+        createWithRoot("broken");
+        interruptRestore("broken", backup);
+
+        assertThat(command(cluster, EXISTS, restore)).contains("may have another owner");
+        assertThat(livesOf("broken").accepts(first)).isFalse();
+    }
+
+    private void createWithRoot(String name) {
+        Keyspaces.of(cluster.client())
+                .create(name, KeyspaceSettings.defaults().withRootPassword("secret"))
+                .join();
+    }
+
+    /** Stops where {@code --with-users} would end the access to the keyspace that it has replaced. */
+    private void interruptRestore(String name, Path directory) {
+        Shards shards = Shards.of(cluster.client());
+        Backup backup = Backup.check(directory, Progress.NONE);
+        var file = backup.manifest().keyspaces().stream()
+                .filter(each -> each.name().equals(name))
+                .findFirst()
+                .orElseThrow();
+        KeyspaceCopy copy = new KeyspaceCopy(shards.keyspace(name, PortClient.WAIT), Progress.NONE);
+        Runnable kill = () -> {
+            throw new IllegalStateException("killed");
+        };
+        assertThatIllegalStateException()
+                .isThrownBy(() -> copy.restore(backup, file, shards.map(), 0, kill, text -> {}))
+                .withMessage("killed");
     }
 }
