@@ -269,7 +269,8 @@ public final class KeyspaceCopy {
         missing.accept("Keyspace " + calls.name()
                 + " was fenced after this point, because another one has taken over from it, so it"
                 + " gets that fence too. Restore it under another name to get one that takes writes. If its successor"
-                + " will never serve, run ringkv keyspace set " + calls.name() + " --lift-fence.");
+                + " will never serve, or was the keyspace that this restore replaces, run ringkv keyspace set "
+                + calls.name() + " --lift-fence.");
         // The name may have changed hands since a mirror was last equal to its source.
         long ownedMillis = file.saved().hasMirror()
                 ? Math.max(0, file.saved().getMirror().getBeat().getEqualWallMillis())

@@ -185,6 +185,48 @@ final class CopiedTenantsIT {
     }
 
     @Test
+    void aBackupOfTheSuccessorOpensInTheOldPrimaryOnlyOnceItsFencedKeyspaceIsDeleted(@TempDir Path archive) {
+        String restore = "keyspace restore doubled --from " + archive;
+        command(primary, 0, "keyspace create doubled");
+        command(standby, 0, "keyspace mirror doubled --once" + fromPrimary);
+        command(standby, 0, "keyspace promote doubled" + fromPrimary);
+        command(standby, 0, "backup follow --once " + archive);
+
+        assertThat(command(primary, ErrorCode.KEYSPACE_EXISTS.exitCode().value(), restore))
+                .contains("is fenced, because another one has taken over");
+
+        command(primary, 0, "keyspace delete --yes doubled");
+        command(primary, 0, restore);
+
+        int refused = ErrorCode.SAFETY_REFUSED.exitCode().value();
+        assertThat(command(standby, refused, "keyspace promote doubled" + fromPrimary))
+                .contains("both take writes, and have diverged");
+    }
+
+    @Test
+    void aSuccessorThatIsRestoredFromTheOldPrimaryOpensOnceTheFenceIsLifted(@TempDir Path archive) {
+        command(primary, 0, "keyspace create heir");
+        command(primary, 0, "backup follow --once " + archive);
+        command(standby, 0, "keyspace mirror heir --once" + fromPrimary);
+        command(standby, 0, "keyspace promote heir" + fromPrimary);
+        command(primary, 0, "backup follow --once " + archive);
+        String restore = "keyspace restore heir --from " + archive;
+        String beforeFence = " --at " + Archive.open(archive).list().get(0).time();
+
+        command(standby, 0, "keyspace delete --yes heir");
+        long owner = livesIn(standby, "heir").lastMillis();
+        assertThat(command(standby, 1, restore + beforeFence))
+                .contains("was the keyspace that this restore replaces, run ringkv keyspace set heir --lift-fence");
+        assertThat(command(standby, 0, "keyspace set heir --lift-fence")).contains("OPEN");
+        assertThat(livesIn(standby, "heir").accepts(owner)).isTrue();
+
+        command(standby, 0, "keyspace delete --yes heir");
+        assertThat(command(standby, 0, restore)).contains("FENCED");
+        assertThat(command(standby, 0, "keyspace set heir --lift-fence")).contains("OPEN");
+        assertThat(command(primary, 0, "keyspace show heir")).contains("FENCED");
+    }
+
+    @Test
     void aMirrorWithoutUsersRefusesTheFormerCustomer() {
         command(primary, 0, "keyspace create bare");
         long handover = giveToNextCustomer(primary, "bare");
