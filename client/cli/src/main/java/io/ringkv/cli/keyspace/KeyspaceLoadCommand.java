@@ -56,10 +56,12 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
      */
     protected final Runnable usersOf(UserCopy.Source source, List<Long> sourceIds) {
         UserCopy copy = Objects.requireNonNull(users);
+        KeyspaceRecord former =
+                Waits.result(Objects.requireNonNull(keyspace).calls().describe());
+        keyspace.replaceOnly(former);
         if (withUsers) {
             Runnable install = copy.prepare(source);
-            KeyspaceRecord former = endFormer();
-            Objects.requireNonNull(keyspace).replaceOnly(former);
+            endIfDeleted(former);
             if (!Waits.result(lives().mayHaveOtherOwner(former, sourceIds))) {
                 return install;
             }
@@ -72,22 +74,19 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
                 install.run();
             };
         }
+        Waits.result(lives().requireSameOwner(former, sourceIds));
         copy.omit(source);
         try {
-            var unused = endFormer();
+            endIfDeleted(former);
         } catch (RingKvException e) {
-            // Without users, a load needs no manager.
+            // Without users, a load under a free name needs no manager.
             warn("It could not be checked that the access to a former keyspace " + name() + " has ended. "
                     + e.getMessage());
         }
         return () -> {};
     }
 
-    /** Returns the record that the name has now. */
-    private KeyspaceRecord endFormer() {
-        KeyspaceRecord former =
-                Waits.result(Objects.requireNonNull(keyspace).calls().describe());
+    private void endIfDeleted(KeyspaceRecord former) {
         Waits.result(lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn));
-        return former;
     }
 }
