@@ -25,7 +25,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -231,31 +230,6 @@ public final class EtcdConnection {
             callerKeyspace = keyspace;
         }
         return caller;
-    }
-
-    /**
-     * Finds the keyspace that a health check is about, if the token or the certificate names another one than the
-     * port's. It fails if the calls of this user would be refused there, so that no other client learns its health.
-     *
-     * @param token empty for the user of the client certificate
-     */
-    public CompletableFuture<Optional<RemoteKeyspace>> otherKeyspaceOf(String token, String action) {
-        try {
-            Caller found = callerOf(token, server.clock.instant());
-            String named = namedKeyspace();
-            if (!port.isShared
-                    || (callerKeyspace.equals(port.keyspace) && (named.isEmpty() || named.equals(port.keyspace)))) {
-                return CompletableFuture.completedFuture(Optional.empty());
-            }
-            KeyspaceAccess access = KeyspaceAccess.of(this, found, action, !token.isEmpty());
-            access.requireAny();
-            RemoteKeyspace keyspace = server.keyspaces.apply(access.keyspace());
-            CertificateCheck check = CertificateCheck.of(access, keyspace);
-            return (check == null ? CompletableFuture.allOf() : check.verify(keyspace::read))
-                    .thenApply(passed -> Optional.of(keyspace));
-        } catch (RuntimeException refusal) {
-            return CompletableFuture.failedFuture(refusal);
-        }
     }
 
     /** A client sends the same token with each call, so it is parsed once. */

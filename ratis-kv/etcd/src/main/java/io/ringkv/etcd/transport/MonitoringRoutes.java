@@ -4,6 +4,7 @@ import com.ibm.etcd.api.AlarmType;
 import io.ringkv.etcd.api.ClusterMethods;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
+import io.ringkv.etcd.call.HealthCheckSubject;
 import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
@@ -56,7 +57,7 @@ final class MonitoringRoutes {
         List<String> parameters = List.of(query.split("&", -1));
         CompletableFuture<List<AlarmType>> read = parameters.contains("serializable=true")
                 ? CompletableFuture.completedFuture(List.of())
-                : client.otherKeyspaceOf(JsonCall.tokenOf(request), request.path())
+                : HealthCheckSubject.otherKeyspace(client, JsonCall.tokenOf(request), request.path())
                         .thenCompose(other -> cluster.alarms(
                                 other.orElseGet(this::ownKeyspace),
                                 other.isEmpty() && client.port().isShared()));
