@@ -195,14 +195,15 @@ public final class ElectionControl {
      * call it {@link ElectionTimer#CHECKS_PER_TIMEOUT} times per timeout.
      *
      * @param timeoutMillis the configured upper bound of the timeout
+     * @param slowdown as in {@link ElectionTimer#adapt}
      */
-    public boolean checkSilence(int timeoutMillis) {
+    public boolean checkSilence(int timeoutMillis, int slowdown) {
         DivisionInfo info = division.getInfo();
         if (info.isLeader()) {
             timer.onLeaderContact();
         }
         boolean mustWait = replaying || uninformed;
-        int factor = timer.adapt(!mustWait && info.isCandidate());
+        int factor = timer.adapt(!mustWait && info.isCandidate(), slowdown);
         if (factor * timeoutMillis != division.properties().maxRpcTimeoutMs()) {
             setTimeout(factor * timeoutMillis);
         }

@@ -6,7 +6,11 @@ package io.ringkv.raft.division;
  * elect nobody.
  *
  * <p>The timeout grows only while other candidates' requests arrive. A member that is merely cut off keeps its timeout,
- * so a partition does not slow the next failover. Pure and thread-safe.
+ * so a partition does not slow the next failover.
+ *
+ * <p>The timeout is also as much longer as this server is slow to handle its peers' messages. Otherwise an overloaded
+ * leader would take its own delay for their silence and step down, and the elections would add to the load. Pure and
+ * thread-safe.
  */
 public final class ElectionTimer {
     /** Time is counted in checks, so that a pause of this process counts as one. */
@@ -24,6 +28,7 @@ public final class ElectionTimer {
     private static final int STEP = CHECKS_PER_TIMEOUT * DECAY;
 
     private int campaigning;
+    private int slowdown = 1;
     private boolean hasRival;
     private int silentChecks;
     private boolean isSilenceReported;
@@ -41,8 +46,11 @@ public final class ElectionTimer {
     /**
      * Counts one check, and returns the factor for the timeout. It grows by one for each timeout spent as a candidate
      * with a rival.
+     *
+     * @param slowdown how many times longer than usual this server takes to handle messages
      */
-    public synchronized int adapt(boolean isCandidate) {
+    public synchronized int adapt(boolean isCandidate, int slowdown) {
+        this.slowdown = Math.min(slowdown, FACTOR_MAX);
         campaigning = isCandidate && hasRival
                 ? Math.min(campaigning + DECAY, FACTOR_MAX * STEP - 1)
                 : Math.max(campaigning - 1, 0);
@@ -64,6 +72,6 @@ public final class ElectionTimer {
     }
 
     private int factor() {
-        return 1 + campaigning / STEP;
+        return Math.max(slowdown, 1 + campaigning / STEP);
     }
 }

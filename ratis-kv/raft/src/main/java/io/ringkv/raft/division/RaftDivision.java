@@ -244,6 +244,11 @@ public final class RaftDivision {
         return replicator.coldAmong(members);
     }
 
+    /** See {@link Replicator#slowdown}. */
+    public int slowdown() {
+        return replicator.slowdown();
+    }
+
     /** See {@link Replicator#connectedMillis}. */
     public long connectedMillis(long member) {
         return replicator.connectedMillis(member);

@@ -12,7 +12,7 @@ class ElectionTimerTest {
     private int factorAfter(int checks, boolean isCandidate) {
         int factor = 0;
         for (int i = 0; i < checks; i++) {
-            factor = timer.adapt(isCandidate);
+            factor = timer.adapt(isCandidate, 1);
         }
         return factor;
     }
@@ -20,7 +20,7 @@ class ElectionTimerTest {
     private List<Integer> checksThatExpire() {
         return IntStream.rangeClosed(1, 200)
                 .filter(check -> {
-                    timer.adapt(false);
+                    timer.adapt(false, 1);
                     return timer.expires();
                 })
                 .boxed()
@@ -35,6 +35,21 @@ class ElectionTimerTest {
         timer.onLeaderContact();
 
         assertThat(timer.isSilent()).isFalse();
+    }
+
+    @Test
+    void aSlowServerWaitsAsMuchLongerUpToTheLimitAndOnlyWhileItIsSlow() {
+        assertThat(IntStream.of(1, 2, 3, 50, 1).map(slowdown -> timer.adapt(false, slowdown)))
+                .containsExactly(1, 2, 3, 3, 1);
+    }
+
+    @Test
+    void aSlowServerStillNoticesASilentLeader() {
+        assertThat(IntStream.rangeClosed(1, 200).filter(check -> {
+                    timer.adapt(false, 50);
+                    return timer.expires();
+                }))
+                .containsExactly(30);
     }
 
     @Test

@@ -41,9 +41,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAccumulator;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -67,6 +71,7 @@ class ReplicationStreamIT {
     private final CloseStack closing = new CloseStack();
     private final EventLoops clientLoops = closing.add(EventLoops.start(1, "test-client"));
     private final Map<Long, Listener> listeners = new ConcurrentHashMap<>();
+    private final Map<Long, EventLoop> peerLoops = new ConcurrentHashMap<>();
 
     private final Map<Long, ForgetfulRelay> relays = new ConcurrentHashMap<>();
 
@@ -170,6 +175,23 @@ class ReplicationStreamIT {
 
         get(write);
         awaitEverywhere(3, List.of("a"));
+    }
+
+    /** Ratis lets a leader step down if it has handled no reply of a majority within this timeout. */
+    @Test
+    void theElectionTimeoutIsLongerWhileTheLoopIsFarBehind() throws IOException {
+        RaftDivision leader = streamingLeader(3);
+        IntSupplier timeoutMillis = () -> leader.ratis().properties().maxRpcTimeoutMs();
+        long id = RaftIds.member(leader.ratis().getId());
+
+        Future<?> backlog = peerLoops
+                .get(id)
+                .scheduleWithFixedDelay(
+                        () -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(700)), 0, 1, TimeUnit.MILLISECONDS);
+        await("the longest timeout", () -> timeoutMillis.getAsInt() == 9_000);
+        backlog.cancel(false);
+
+        await("the configured timeout", () -> timeoutMillis.getAsInt() == 3_000);
     }
 
     @Test
@@ -417,6 +439,7 @@ class ReplicationStreamIT {
         for (long id : ids) {
             EventLoops loops = closing.add(EventLoops.start(1, "test-loop"));
             EventLoop loop = loops.next();
+            peerLoops.put(id, loop);
             nodes.start(id).replicator().start(loop, member -> Channels.open(address(member), loops, loop));
             listen(id, loops).serve(nodes.node(id).replicationService(loops.group()));
         }

@@ -1,6 +1,7 @@
 package io.ringkv.server.replica.instruction;
 
 import io.ringkv.common.id.ServerId;
+import io.ringkv.jvm.Warmth;
 import io.ringkv.raft.division.RaftDivision;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.HostedReplicas;
@@ -13,7 +14,9 @@ import org.slf4j.LoggerFactory;
  * Transfers the leadership of a shard from this server to another voter.
  *
  * <p>Writes wait during a transfer, so it is not attempted with an unresponsive target, and it is aborted once the
- * target has had ample time to be elected.
+ * target has had ample time to be elected. It is postponed while this server is overloaded in its first two minutes,
+ * because it would then time out and leave the shard without a leader for seconds. Later it goes ahead, so that a
+ * server that stays overloaded can give up its leaderships.
  */
 public final class TransferAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(TransferAction.class);
@@ -56,6 +59,9 @@ public final class TransferAction implements InstructionAction {
         }
         if (!leaders.answering(division).contains(target)) {
             throw new RefusedException("the target is not responding");
+        }
+        if (division.slowdown() > 1 && Warmth.ownUptimeMillis() < Warmth.COLD_MILLIS_MAX) {
+            return SKIPPED;
         }
         leaders.accept(order);
         return division.transferLeadership(target, timeoutMillis)
