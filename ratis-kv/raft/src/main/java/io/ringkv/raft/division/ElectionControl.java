@@ -195,15 +195,15 @@ public final class ElectionControl {
      * call it {@link ElectionTimer#CHECKS_PER_TIMEOUT} times per timeout.
      *
      * @param timeoutMillis the configured upper bound of the timeout
-     * @param slowdown as in {@link ElectionTimer#adapt}
+     * @param lagMillis by how much this server has lately been late with its peers' messages
      */
-    public boolean checkSilence(int timeoutMillis, int slowdown) {
+    public boolean checkSilence(int timeoutMillis, long lagMillis) {
         DivisionInfo info = division.getInfo();
         if (info.isLeader()) {
             timer.onLeaderContact();
         }
         boolean mustWait = replaying || uninformed;
-        int factor = timer.adapt(!mustWait && info.isCandidate(), slowdown);
+        int factor = timer.adapt(!mustWait && info.isCandidate(), (double) lagMillis / timeoutMillis);
         if (factor * timeoutMillis != division.properties().maxRpcTimeoutMs()) {
             setTimeout(factor * timeoutMillis);
         }

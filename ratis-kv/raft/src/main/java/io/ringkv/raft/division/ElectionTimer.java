@@ -8,8 +8,8 @@ package io.ringkv.raft.division;
  * <p>The timeout grows only while other candidates' requests arrive. A member that is merely cut off keeps its timeout,
  * so a partition does not slow the next failover.
  *
- * <p>The timeout is also as much longer as this server is slow to handle its peers' messages. Otherwise an overloaded
- * leader would take its own delay for their silence and step down, and the elections would add to the load. Pure and
+ * <p>The timeout is also longer while this server is late with its peers' messages. Otherwise an overloaded leader
+ * would take its own delay for their silence and step down, and the elections would add to the load. Pure and
  * thread-safe.
  */
 public final class ElectionTimer {
@@ -25,10 +25,13 @@ public final class ElectionTimer {
      */
     private static final int DECAY = 4;
 
+    /** The timeout grows by this multiple of the recent lag, because single delays are far longer than most. */
+    private static final int LAG_MARGIN = 4;
+
     private static final int STEP = CHECKS_PER_TIMEOUT * DECAY;
 
     private int campaigning;
-    private int slowdown = 1;
+    private int lagFactor = 1;
     private boolean hasRival;
     private int silentChecks;
     private boolean isSilenceReported;
@@ -47,10 +50,10 @@ public final class ElectionTimer {
      * Counts one check, and returns the factor for the timeout. It grows by one for each timeout spent as a candidate
      * with a rival.
      *
-     * @param slowdown how many times longer than usual this server takes to handle messages
+     * @param lag by how many timeouts this server has lately been late with its peers' messages
      */
-    public synchronized int adapt(boolean isCandidate, int slowdown) {
-        this.slowdown = Math.min(slowdown, FACTOR_MAX);
+    public synchronized int adapt(boolean isCandidate, double lag) {
+        lagFactor = (int) Math.min(1 + LAG_MARGIN * lag, FACTOR_MAX);
         campaigning = isCandidate && hasRival
                 ? Math.min(campaigning + DECAY, FACTOR_MAX * STEP - 1)
                 : Math.max(campaigning - 1, 0);
@@ -72,6 +75,6 @@ public final class ElectionTimer {
     }
 
     private int factor() {
-        return Math.max(slowdown, 1 + campaigning / STEP);
+        return Math.max(lagFactor, 1 + campaigning / STEP);
     }
 }

@@ -244,9 +244,9 @@ public final class RaftDivision {
         return replicator.coldAmong(members);
     }
 
-    /** See {@link Replicator#slowdown}. */
-    public int slowdown() {
-        return replicator.slowdown();
+    /** See {@link Replicator#lagMillis}. */
+    public long lagMillis() {
+        return replicator.lagMillis();
     }
 
     /** See {@link Replicator#connectedMillis}. */

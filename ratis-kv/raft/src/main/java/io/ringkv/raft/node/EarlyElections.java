@@ -106,7 +106,7 @@ final class EarlyElections implements AutoCloseable {
     private void checkSilence() {
         int longestMillis = timeoutMillis;
         for (RaftDivision division : divisions) {
-            if (division.elections().checkSilence(timeoutMillis, division.slowdown())) {
+            if (division.elections().checkSilence(timeoutMillis, division.lagMillis())) {
                 replaceLeader(division, division.state(), "is silent", division.elections()::isLeaderSilent);
             }
             longestMillis =

@@ -78,7 +78,7 @@ public final class Replicator implements AutoCloseable {
     private final DelayedTask hedge = new DelayedTask(this::hedge);
     private volatile @Nullable Network network;
     private volatile LongUnaryOperator uptimeMillis = member -> Warmth.UNKNOWN_MILLIS;
-    private volatile int slowdown = 1;
+    private volatile long lagMillis;
     private long lastSequence;
 
     /** @param electionTimeoutMillis the shortest election timeout; a follower gets a request within half of it */
@@ -151,12 +151,9 @@ public final class Replicator implements AutoCloseable {
                 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - stream.openedNanos);
     }
 
-    /**
-     * How many times longer than planned the latest second of ticks has taken, rounded down. It exceeds 1 only if the
-     * loop is far behind, as on a saturated machine.
-     */
-    public int slowdown() {
-        return slowdown;
+    /** How much longer than planned the loop has taken for its latest second of ticks, as on a saturated machine. */
+    public long lagMillis() {
+        return lagMillis;
     }
 
     /** The number of followers, over all groups, that are on a stream. */
@@ -329,7 +326,7 @@ public final class Replicator implements AutoCloseable {
     private void tick() {
         long now = System.nanoTime();
         long timeoutNanos = timeout.tick(now);
-        slowdown = (int) (timeoutNanos / TIMEOUT_NANOS);
+        lagMillis = TimeUnit.NANOSECONDS.toMillis(timeoutNanos - TIMEOUT_NANOS);
         for (PeerStream stream : List.copyOf(streams.values())) {
             if (stream.quietNanos(now) <= (stream.isClosed() ? TIMEOUT_NANOS : timeoutNanos)) {
                 continue;

@@ -3,6 +3,7 @@ package io.ringkv.raft.division;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -12,7 +13,7 @@ class ElectionTimerTest {
     private int factorAfter(int checks, boolean isCandidate) {
         int factor = 0;
         for (int i = 0; i < checks; i++) {
-            factor = timer.adapt(isCandidate, 1);
+            factor = timer.adapt(isCandidate, 0);
         }
         return factor;
     }
@@ -20,7 +21,7 @@ class ElectionTimerTest {
     private List<Integer> checksThatExpire() {
         return IntStream.rangeClosed(1, 200)
                 .filter(check -> {
-                    timer.adapt(false, 1);
+                    timer.adapt(false, 0);
                     return timer.expires();
                 })
                 .boxed()
@@ -38,8 +39,8 @@ class ElectionTimerTest {
     }
 
     @Test
-    void aSlowServerWaitsAsMuchLongerUpToTheLimitAndOnlyWhileItIsSlow() {
-        assertThat(IntStream.of(1, 2, 3, 50, 1).map(slowdown -> timer.adapt(false, slowdown)))
+    void aSlowServerWaitsLongerUpToTheLimitAndOnlyWhileItIsSlow() {
+        assertThat(DoubleStream.of(0.2, 0.25, 0.5, 50, 0).mapToInt(lag -> timer.adapt(false, lag)))
                 .containsExactly(1, 2, 3, 3, 1);
     }
 

@@ -60,7 +60,7 @@ public final class TransferAction implements InstructionAction {
         if (!leaders.answering(division).contains(target)) {
             throw new RefusedException("the target is not responding");
         }
-        if (division.slowdown() > 1 && Warmth.ownUptimeMillis() < Warmth.COLD_MILLIS_MAX) {
+        if (division.lagMillis() > timeoutMillis / 2 && Warmth.ownUptimeMillis() < Warmth.COLD_MILLIS_MAX) {
             return SKIPPED;
         }
         leaders.accept(order);
