@@ -184,8 +184,7 @@ class ReplicationStreamIT {
         IntSupplier timeoutMillis = () -> leader.ratis().properties().maxRpcTimeoutMs();
         long id = RaftIds.member(leader.ratis().getId());
 
-        Future<?> backlog = peerLoops
-                .get(id)
+        Future<?> backlog = Objects.requireNonNull(peerLoops.get(id))
                 .scheduleWithFixedDelay(
                         () -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(700)), 0, 1, TimeUnit.MILLISECONDS);
         await("the longest timeout", () -> timeoutMillis.getAsInt() == 9_000);
