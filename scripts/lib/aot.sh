@@ -15,8 +15,25 @@ aot_cache() { # distribution, yes or later to make a cache that is missing or ou
     CLASS_DATA=(-Xlog:disable '-Xlog:all=warning,cds*=off,aot*=off:stderr' "-XX:AOTCache=$archive")
     # Mapped at another address, the whole cache would be copied into private memory.
     CLASS_DATA+=(-XX:+UnlockDiagnosticVMOptions -XX:ArchiveRelocationMode=0)
-    ! jit_is_paced || add_options trained-jit
   fi
+}
+
+# Adds the JIT options that suit only a JVM that uses the cache. Call it after yield_to_user.
+aot_jit_options() {
+  jit_is_paced && [[ " ${options[*]} " == *' -XX:AOTCache='* ]] && aot_is_accepted || return 0
+  add_options trained-jit
+  yield_to_user
+}
+
+# Asks a JVM that exits once it has checked the cache, because many options decide this, such as a heap of 32 GiB. That JVM gets no
+# option that opens a log or takes memory.
+aot_is_accepted() {
+  local option deciding=()
+  for option in "${options[@]}" ${user[@]+"${user[@]}"}; do
+    [[ $option =~ ^-(Xlog|verbose|Xm[sn]|XX:(MinHeapSize|\+AlwaysPreTouch)) ]] || deciding+=("$option")
+  done
+  env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS -u _JAVA_OPTIONS "$JAVA" "${deciding[@]}" -cp "$CLASS_PATH" \
+    -XX:AOTMode=on -XX:+PrintSharedArchiveAndExit -version </dev/null >/dev/null 2>&1
 }
 
 # With these options the JVM would ignore the cache, but can still use most of the class data archive.

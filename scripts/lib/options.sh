@@ -108,8 +108,7 @@ find_rivals() { # its name
     DisplayVMOutputToStderr) rivals=DisplayVMOutputToStdout ;;
     BytecodeVerificationRemote) rivals='Xverify BytecodeVerificationLocal' ;;
     Xshare | SharedArchiveFile) rivals=$archives ;;
-    AOTCache | TieredCompileTaskTimeout | TieredOldPercentage) # the last two only suit the cache
-      rivals="$archives Xshare SharedArchiveFile SharedClassListFile DumpLoadedClassList" ;;
+    AOTCache) rivals="$archives Xshare SharedArchiveFile SharedClassListFile DumpLoadedClassList" ;;
     *) rivals='' ;;
   esac
   case "$1" in

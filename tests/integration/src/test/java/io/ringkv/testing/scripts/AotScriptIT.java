@@ -41,6 +41,7 @@ final class AotScriptIT {
                         case "$*" in
                           *Training*) env >>%1$s/trainings; [ ! -e %1$s/fails ] ;;
                           *AOTMode=create*-XX:-AOTAdapterCaching*) for last; do :; done; echo cache >"${last#*=}" ;;
+                          *AOTMode=on*) echo "$JAVA_TOOL_OPTIONS|$*" >%1$s/question; case "$*" in *-Xmx40g*) exit 1 ;; esac ;;
                           *) echo "$JAVA_TOOL_OPTIONS $JDK_JAVA_OPTIONS $*" ;;
                         esac
                         """.formatted(directory));
@@ -76,6 +77,17 @@ final class AotScriptIT {
         machine = machine.variable("RINGKV_JIT", "default");
 
         assertThat(run("keep", "node")).contains(CACHE).doesNotContain(option);
+    }
+
+    @Test
+    void theCompilersKeepTheirQueuesIfTheJvmRejectsTheCache() throws Exception {
+        machine.variable("JAVA_TOOL_OPTIONS", "-Xms40g -Xmx40g -XX:+AlwaysPreTouch -Xlog:gc:file=gc.log");
+
+        assertThat(run("make", "node")).contains("io.ringkv.cli.Main node").doesNotContain("TieredCompileTaskTimeout");
+        assertThat(Files.readString(directory.resolve("question")))
+                .startsWith("|")
+                .contains(CACHE, "-Xmx40g")
+                .doesNotContain("-Xms", "AlwaysPreTouch", "gc.log");
     }
 
     @Test
