@@ -31,6 +31,11 @@ public final class Warmth {
         return ManagementFactory.getRuntimeMXBean().getUptime();
     }
 
+    /** Whether this JVM may be cold, whatever the uptimes of the others. */
+    public static boolean isWarmingUp() {
+        return ownUptimeMillis() < COLD_MILLIS_MAX;
+    }
+
     /**
      * Those that have run for less than two minutes, while another has run half as long again, and at least 10 s
      * longer.

@@ -5,8 +5,8 @@ package io.ringkv.raft.division;
  * up a round of votes after one timeout and starts the next at once, so a machine that is too busy to finish one would
  * elect nobody.
  *
- * <p>The timeout grows only while other candidates' requests arrive. A member that is merely cut off keeps its timeout,
- * so a partition does not slow the next failover.
+ * <p>An election lengthens the timeout only while other candidates' requests arrive. A member that is merely cut off
+ * keeps its timeout, so a partition does not slow the next failover.
  *
  * <p>The timeout is also longer while this server is late with its peers' messages. Otherwise an overloaded leader
  * would take its own delay for their silence and step down, and the elections would add to the load. Pure and

@@ -151,7 +151,10 @@ public final class Replicator implements AutoCloseable {
                 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - stream.openedNanos);
     }
 
-    /** How much longer than planned the loop has taken for its latest second of ticks, as on a saturated machine. */
+    /**
+     * By how much {@link StallTimeout} has extended the timeout for peers, because this loop's ticks were late. It is 0
+     * until this server first replicates to a follower.
+     */
     public long lagMillis() {
         return lagMillis;
     }

@@ -60,7 +60,11 @@ public final class TransferAction implements InstructionAction {
         if (!leaders.answering(division).contains(target)) {
             throw new RefusedException("the target is not responding");
         }
-        if (division.lagMillis() > timeoutMillis / 2 && Warmth.ownUptimeMillis() < Warmth.COLD_MILLIS_MAX) {
+        if (division.lagMillis() > timeoutMillis / 2 && Warmth.isWarmingUp()) {
+            LOG.info(
+                    "event=leadership-transfer-postponed shard={} target={} why=\"this server has just started and is overloaded\"",
+                    order.message().getShard(),
+                    new ServerId(target));
             return SKIPPED;
         }
         leaders.accept(order);
