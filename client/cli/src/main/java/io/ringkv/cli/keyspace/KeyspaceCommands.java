@@ -285,8 +285,30 @@ public final class KeyspaceCommands {
                         "Take the keyspace from an archive as it was at this revision. If revisions have repeated, --at selects the history.")
         private @Nullable Long revision;
 
+        @Option(
+                names = "--same-owner",
+                description = "Give the keys to the users that were kept from a later keyspace of this name.")
+        private boolean isSameOwner;
+
         private final List<String> missing = new ArrayList<>();
         private final List<String> warnings = new ArrayList<>();
+
+        /** A restore under a free name needs no manager, so without one it goes ahead with a warning. */
+        private void refuseUsersOfLaterOwner(List<Long> ids) throws InterruptedException {
+            try {
+                if (!ids.isEmpty() && lives().keepsLaterOwner(ids).get()) {
+                    throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                            .sentence("The name " + name + " has been used again since the backup, and the users that"
+                                    + " were kept from that keyspace could read the restored keys")
+                            .advice("Restore a later point, or add --with-users to return the keyspace to the owner"
+                                    + " in the backup. If the owner is the same, add --same-owner")
+                            .build();
+                }
+            } catch (ExecutionException e) {
+                warnings.add("It could not be checked whether the name has had another owner since the backup. "
+                        + Futures.cause(e).getMessage());
+            }
+        }
 
         /** The keys are back without a manager, so its absence is reported and does not fail the restore. */
         private void resume(Backup backup, List<Long> ids) throws InterruptedException {
@@ -354,13 +376,12 @@ public final class KeyspaceCommands {
                 AccessRules users = KeyspaceRules.of(backup.users(), wanted);
                 List<Long> ids =
                         wanted.equals(name) ? KeyspaceLives.idsOf(file.saved().getLineage()) : List.of();
-                KeyspaceRecord restored = keyspace.restore(
-                        backup,
-                        file,
-                        Shards.of(client()).map(),
-                        0,
-                        usersOf(UserCopy.Source.of(users), ids),
-                        missing::add);
+                Runnable installUsers = usersOf(UserCopy.Source.of(users), ids);
+                if (!replacesUsers() && !isSameOwner) {
+                    refuseUsersOfLaterOwner(ids);
+                }
+                KeyspaceRecord restored =
+                        keyspace.restore(backup, file, Shards.of(client()).map(), 0, installUsers, missing::add);
                 if (wanted.equals(name)) {
                     resume(backup, ids);
                 }

@@ -38,6 +38,10 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
         return Objects.requireNonNull(client);
     }
 
+    final boolean replacesUsers() {
+        return withUsers;
+    }
+
     /** The feature level of the cluster. */
     protected final int level() {
         return Shards.of(client()).map().activeLevel();

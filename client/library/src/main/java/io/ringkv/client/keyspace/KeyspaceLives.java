@@ -256,8 +256,9 @@ public final class KeyspaceLives {
                 throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
                         .sentence("The name " + keyspace.name() + " has been used again, so its keyspace may have"
                                 + " another owner than the one in the backup, who could then read the restored keys")
-                        .advice("Restore it under another name, or run ringkv keyspace delete " + keyspace.name()
-                                + " first. If the owner is the same, delete it with --keep-users")
+                        .advice(
+                                "Restore it under another name, or run ringkv keyspace delete " + keyspace.name()
+                                        + " first. If the owner is the same, delete it with --keep-users, and restore with --same-owner")
                         .build();
             }
         });

@@ -88,7 +88,12 @@ final class RestoredTenantsIT {
         run("keyspace create kept");
         long second = delete("kept", " --keep-users");
 
-        assertThat(run("keyspace restore kept --from " + backup)).contains("restore it with --with-users");
+        assertThat(command(
+                        cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), "keyspace restore kept --from " + backup))
+                .contains("could read the restored keys", "--same-owner");
+        assertThat(run("keyspace list")).doesNotContain("kept");
+
+        assertThat(run("keyspace restore kept --same-owner --from " + backup)).contains("restore it with --with-users");
         assertThat(livesOf("kept").accepts(first)).isFalse();
         assertThat(livesOf("kept").accepts(second)).isTrue();
 

@@ -142,9 +142,8 @@ final class Restores {
                 original,
                 "--from",
                 source.directory().toString()));
-        if (withUsers) {
-            words.add("--with-users");
-        }
+        // All keyspaces of the model have one owner.
+        words.add(withUsers ? "--with-users" : "--same-owner");
         Outcome outcome = run.command(words, () -> {});
         if (saved == null) {
             requireRefusal(
