@@ -1,5 +1,6 @@
 package io.ringkv.bench;
 
+import java.time.Instant;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
@@ -14,6 +15,9 @@ final class Phase {
     private final Map<String, Integer> errors = new TreeMap<>();
     private double seconds;
 
+    /** One failure a second is logged with its time, by which to find its cause in the servers' logs. */
+    private long loggedSecond;
+
     /** Replies that come after the phase would flatter the store with the longest queue. */
     private long succeededInTime;
 
@@ -26,6 +30,11 @@ final class Phase {
                             : failure)
                     .getMessage());
             errors.merge(error.substring(0, Math.min(ERROR_CHARS, error.length())), 1, Integer::sum);
+            Instant now = Instant.now();
+            if (now.getEpochSecond() != loggedSecond) {
+                loggedSecond = now.getEpochSecond();
+                System.err.println(now + " " + error);
+            }
         } else if (seconds == 0) {
             succeededInTime++;
         }
