@@ -84,6 +84,15 @@ public final class ElectionControl {
     private static final Field TIMEOUT_MAX = RatisInternals.field(
             RatisInternals.type("org.apache.ratis.server.impl.DivisionPropertiesImpl"), "rpcTimeoutMax");
 
+    private static final Class<?> CONTACT =
+            RatisInternals.type("org.apache.ratis.server.impl.FollowerState$UpdateType");
+
+    private static final Method NOTE_CONTACT =
+            RatisInternals.method(RatisInternals.DIVISION, "updateLastRpcTime", CONTACT);
+
+    /** The kind of contact that only restarts the timer. Others also count the calls in progress. */
+    private static final Field PLAIN_CONTACT = RatisInternals.field(CONTACT, "REQUEST_VOTE");
+
     private final ElectionTimer timer = new ElectionTimer();
     private final RaftServer server;
     private final RaftServer.Division division;
@@ -207,7 +216,23 @@ public final class ElectionControl {
         if (factor * timeoutMillis != division.properties().maxRpcTimeoutMs()) {
             setTimeout(factor * timeoutMillis);
         }
+        if (!mustWait && info.getLeaderId() != null && timer.isInAddedTime()) {
+            restartRatisTimer();
+        }
         return !mustWait && timer.expires();
+    }
+
+    /**
+     * Keeps a follower from starting an election and from granting a pre-vote, which Ratis does after the lower bound
+     * of the timeout. That bound cannot be raised instead: Ratis reads the two bounds one after the other, and fails if
+     * they cross (Ratis: {@code RaftServerImpl#getRandomElectionTimeout}).
+     */
+    private void restartRatisTimer() {
+        try {
+            NOTE_CONTACT.invoke(division, PLAIN_CONTACT.get(null));
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("The election timer of a Ratis division is not accessible", e);
+        }
     }
 
     /** Whether the silence that {@link #checkSilence} has reported still lasts. */
@@ -225,7 +250,6 @@ public final class ElectionControl {
         LOG.debug("event=election-timeout-changed member={} millis={}", division.getMemberId(), millis);
         try {
             TIMEOUT_MAX.set(division.properties(), TimeDuration.valueOf(millis, TimeUnit.MILLISECONDS));
-
         } catch (IllegalAccessException e) {
             throw new LinkageError("The election timeout of a Ratis division is not accessible", e);
         }

@@ -8,8 +8,8 @@ package io.ringkv.raft.division;
  * <p>An election lengthens the timeout only while other candidates' requests arrive. A member that is merely cut off
  * keeps its timeout, so a partition does not slow the next failover.
  *
- * <p>The timeout is also longer while this server is late with its peers' messages. Otherwise an overloaded leader
- * would take its own delay for their silence and step down, and the elections would add to the load. Pure and
+ * <p>The timeout is also longer while this server is late with its peers' messages. Otherwise it would take its own
+ * delay for their silence and step down or replace its leader, and the elections would add to the load. Pure and
  * thread-safe.
  */
 public final class ElectionTimer {
@@ -67,6 +67,11 @@ public final class ElectionTimer {
         }
         isSilenceReported = ++silentChecks >= factor() * CHECKS_PER_TIMEOUT;
         return isSilenceReported;
+    }
+
+    /** Whether the leader's silence is still within the time that this server's lag has added to the timeout. */
+    public synchronized boolean isInAddedTime() {
+        return silentChecks < (lagFactor - 1) * CHECKS_PER_TIMEOUT;
     }
 
     /** Whether the timeout has expired, and the leader has not been heard since. */

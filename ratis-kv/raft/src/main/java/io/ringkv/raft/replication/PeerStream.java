@@ -40,8 +40,7 @@ final class PeerStream implements StreamObserver<ReplicationFrame> {
     final long openedNanos = System.nanoTime();
 
     /** The follower that was sent to Ratis' transport although it had kept up, until it returns. */
-    @Nullable
-    Follower refreshed;
+    volatile @Nullable Follower refreshed;
 
     /** By the number of their sequence. */
     final Map<Long, Follower> followers = new LinkedHashMap<>();

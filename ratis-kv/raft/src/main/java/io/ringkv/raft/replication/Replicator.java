@@ -61,6 +61,7 @@ public final class Replicator implements AutoCloseable {
 
     private final long tickMillis;
     private final StallTimeout timeout;
+    private final PeerLoopLag lag;
     private final Map<Long, PeerStream> streams = new ConcurrentHashMap<>();
     private final Map<Key, StreamedFollower> followers = new ConcurrentHashMap<>();
     private final Map<LeaderState, StreamedGroup> groups = new ConcurrentHashMap<>();
@@ -85,6 +86,7 @@ public final class Replicator implements AutoCloseable {
     public Replicator(long electionTimeoutMillis) {
         this.tickMillis = Math.min(electionTimeoutMillis / 5, 200);
         this.timeout = new StallTimeout(TIMEOUT_NANOS, TimeUnit.MILLISECONDS.toNanos(tickMillis));
+        this.lag = new PeerLoopLag(TIMEOUT_NANOS, TimeUnit.MILLISECONDS.toNanos(tickMillis));
     }
 
     /**
@@ -135,10 +137,26 @@ public final class Replicator implements AutoCloseable {
         return followers.containsKey(new Key(group, member));
     }
 
-    /** For how long the member has kept up with the group's log over a stream; 0 if it is not on one. */
+    /**
+     * For how long the member has kept up with the group's log over a stream; 0 if it is not on one, unless it has left
+     * only for a {@link #refresh}.
+     */
     public long streamedMillis(RaftGroupId group, long member) {
-        StreamedFollower follower = followers.get(new Key(group, member));
+        Key key = new Key(group, member);
+        StreamedFollower follower = followers.getOrDefault(key, refreshed(key));
         return follower == null ? 0 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - follower.joinedNanos);
+    }
+
+    /** This follower, if it has left its stream for a {@link #refresh} and has not returned yet. */
+    private @Nullable StreamedFollower refreshed(Key key) {
+        PeerStream stream = streams.get(key.member());
+        return stream != null
+                        && stream.isConnected()
+                        && stream.refreshed instanceof StreamedFollower follower
+                        && follower.appender.isRunning()
+                        && Key.of(follower.appender).equals(key)
+                ? follower
+                : null;
     }
 
     /**
@@ -151,10 +169,7 @@ public final class Replicator implements AutoCloseable {
                 : TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - stream.openedNanos);
     }
 
-    /**
-     * By how much {@link StallTimeout} has extended the timeout for peers, because this loop's ticks were late. It is 0
-     * until this server first replicates to a follower.
-     */
+    /** The {@link PeerLoopLag}. It is 0 until this server first replicates to a follower. */
     public long lagMillis() {
         return lagMillis;
     }
@@ -247,11 +262,15 @@ public final class Replicator implements AutoCloseable {
         long now = System.nanoTime();
         StreamedFollower follower = new StreamedFollower(
                 appender, stream, ++lastSequence, now, group::announcedCommit, reason -> fallBack(appender, reason));
-        if (stream.refreshed instanceof StreamedFollower before && before.appender.equals(appender)) {
+        StreamedFollower before = refreshed(key);
+        if (before != null) {
             follower.joinedNanos = before.joinedNanos;
-            stream.refreshed = null;
         }
         followers.put(key, follower);
+        if (before != null) {
+            // Only now, or streamedMillis could miss the follower in both places.
+            stream.refreshed = null;
+        }
         stream.followers.put(follower.sequence, follower);
         group.add(follower);
         appender.streamIn(group::wake);
@@ -329,7 +348,7 @@ public final class Replicator implements AutoCloseable {
     private void tick() {
         long now = System.nanoTime();
         long timeoutNanos = timeout.tick(now);
-        lagMillis = TimeUnit.NANOSECONDS.toMillis(timeoutNanos - TIMEOUT_NANOS);
+        lagMillis = TimeUnit.NANOSECONDS.toMillis(lag.tick(now));
         for (PeerStream stream : List.copyOf(streams.values())) {
             if (stream.quietNanos(now) <= (stream.isClosed() ? TIMEOUT_NANOS : timeoutNanos)) {
                 continue;

@@ -33,6 +33,13 @@ final class StreamedFollower implements PeerStream.Follower {
      */
     private static final long COMMIT_INFOS_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
+    /**
+     * Timers send no further heartbeat, or batch of entries, while so many are unanswered. They would otherwise add to
+     * the backlog of an overloaded follower for as long as it is slower than they are, and delay its own heartbeats by
+     * seconds. With two, a round trip of twice their interval does not slow them.
+     */
+    static final int UNANSWERED_MAX = 2;
+
     /** Entries that were sent in one request. */
     private record Request(long lastIndex, int bytes, long sentNanos) {}
 
@@ -56,6 +63,7 @@ final class StreamedFollower implements PeerStream.Follower {
     private final Deque<Request> unacknowledged = new ArrayDeque<>();
     private @Nullable RaftRpcRequestProto header;
     private long commitInfosNanos;
+    private int unansweredHeartbeats;
     private long next;
     private long sentNanos;
     private long answeredNanos;
@@ -115,10 +123,18 @@ final class StreamedFollower implements PeerStream.Follower {
         }
     }
 
-    /** Sends a heartbeat unless a request went out within this time. */
+    /** Like {@link #sendEntries}, for entries that can wait. */
+    void sendBatch(long end, long now) throws IOException {
+        if (unacknowledged.size() < UNANSWERED_MAX) {
+            sendEntries(end, now);
+        }
+    }
+
+    /** Sends a heartbeat unless a request went out within this time, or too many heartbeats are unanswered. */
     void sendHeartbeat(long quietNanos, long now) {
-        if (now - sentNanos >= quietNanos) {
+        if (now - sentNanos >= quietNanos && unansweredHeartbeats < UNANSWERED_MAX) {
             send(List.of(), now);
+            unansweredHeartbeats++;
         }
     }
 
@@ -176,6 +192,9 @@ final class StreamedFollower implements PeerStream.Follower {
         long match = ack.getMatchIndex();
         if (match >= next) {
             throw new IllegalStateException("entry " + match + " was acknowledged but not sent");
+        }
+        if (match < 0) {
+            unansweredHeartbeats--;
         }
         answeredNanos = now;
         info.updateLastRpcResponseTime();

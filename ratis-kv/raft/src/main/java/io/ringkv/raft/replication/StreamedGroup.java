@@ -25,7 +25,7 @@ import org.apache.ratis.server.RaftServer;
  * <p>Confined to the replicator's loop, except for {@link #wake}.
  */
 final class StreamedGroup {
-    /** How long an order lasts, and so how long a slow follower stays at its end. */
+    /** How long an order lasts, and so how long a slow follower stays at its end at least. */
     private static final long ORDER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** A follower that has got a request within this time learns the commit index with the next catch-up. */
@@ -68,14 +68,17 @@ final class StreamedGroup {
 
     void add(StreamedFollower follower) {
         followers.add(follower);
-        restoreOrder();
+        restoreOrder(System.nanoTime());
     }
 
-    private void restoreOrder() {
+    private void restoreOrder(long now) {
         Set<Long> cold = coldAmong.apply(
                 followers.stream().map(follower -> follower.stream.peer).toList());
-        followers.sort(Comparator.<StreamedFollower, Boolean>comparing(follower -> cold.contains(follower.stream.peer))
-                .thenComparing(usualOrder));
+        long slowNanos = slowNanos();
+        followers.sort(
+                Comparator.<StreamedFollower, Boolean>comparing(follower -> follower.ackWaitNanos(now) >= slowNanos)
+                        .thenComparing(follower -> cold.contains(follower.stream.peer))
+                        .thenComparing(usualOrder));
     }
 
     long announcedCommit() {
@@ -120,21 +123,21 @@ final class StreamedGroup {
     }
 
     /**
-     * Sends all entries and the commit index to all followers.
+     * Sends all entries and the commit index to all followers that keep up with their requests.
      *
      * @return whether another call is needed
      */
     boolean catchUp(long now) {
         if (now - orderedNanos > ORDER_NANOS) {
             orderedNanos = now;
-            restoreOrder();
+            restoreOrder(now);
         }
         long end = logEnd();
         announcedCommit = division.getRaftLog().getLastCommittedIndex();
         boolean behind = false;
         for (StreamedFollower follower : followers) {
             behind |= follower.attempt(() -> {
-                        follower.sendEntries(end, now);
+                        follower.sendBatch(end, now);
                         if (follower.awaitsCommit()) {
                             follower.sendHeartbeat(QUIET_NANOS, now);
                         }

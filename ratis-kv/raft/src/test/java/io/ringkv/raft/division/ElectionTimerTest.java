@@ -54,6 +54,21 @@ class ElectionTimerTest {
     }
 
     @Test
+    void theTimeThatALagAddsEndsOneTimeoutBeforeTheExpiry() {
+        assertThat(timer.isInAddedTime()).isFalse();
+
+        timer.adapt(false, 50);
+        for (int check = 0; check < 20; check++) {
+            assertThat(timer.isInAddedTime()).isTrue();
+            assertThat(timer.expires()).isFalse();
+        }
+        assertThat(timer.isInAddedTime()).isFalse();
+
+        timer.onLeaderContact();
+        assertThat(timer.isInAddedTime()).isTrue();
+    }
+
+    @Test
     void quickElectionsAndRefusedVotesChangeNothing() {
         timer.onVoteRequest();
         for (int election = 0; election < 100; election++) {

@@ -47,7 +47,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -193,6 +195,52 @@ class ReplicationStreamIT {
         await("the configured timeout", () -> timeoutMillis.getAsInt() == 3_000);
     }
 
+    /** Ratis' timer decides whether a follower starts an election, and whether it grants a pre-vote. */
+    @Test
+    void anOverloadedFollowerRestartsTheTimerOfRatisWhileItsLeaderIsSilent() throws IOException {
+        RaftDivision follower = nodes.division(followersOf(streamingLeader(3)).get(0), group);
+        LongSupplier silentMillis = () -> follower.ratis()
+                .getInfo()
+                .getRoleInfoProto()
+                .getFollowerInfo()
+                .getLeaderInfo()
+                .getLastRpcElapsedTimeMs();
+        CodeInjectionForTesting.put(APPEND, (local, remote, arguments) -> {
+            if (local.equals(follower.ratis().getId())) {
+                throw new IllegalStateException("cut by the test");
+            }
+            return false;
+        });
+        await("the silence", () -> silentMillis.getAsLong() >= 500);
+
+        await("the restart of the timer", () -> {
+            long before = silentMillis.getAsLong();
+            return !follower.elections().checkSilence(3_000, 3_000) && silentMillis.getAsLong() < before;
+        });
+        assertThat(follower.ratis().getInfo().isFollower()).isTrue();
+    }
+
+    @Test
+    void heartbeatsDoNotPileUpAtAFollowerThatIsBehind() throws Exception {
+        RaftDivision leader = streamingLeader(3);
+        long behind = followersOf(leader).get(0);
+        Map<Long, Integer> requestsBySequence = new ConcurrentHashMap<>();
+        listener(behind).close();
+        ReplicationGrpc.ReplicationImplBase mute = new ReplicationGrpc.ReplicationImplBase() {
+            @Override
+            public StreamObserver<ReplicationFrame> replicate(StreamObserver<ReplicationFrame> replies) {
+                replies.onNext(ReplicationFrame.getDefaultInstance());
+                return onEachMessage(request -> requestsBySequence.merge(request.getSequence(), 1, Integer::sum));
+            }
+        };
+        listen(behind, clientLoops).serve(mute.bindService());
+
+        await("a second attempt on the stream", () -> requestsBySequence.size() >= 2);
+
+        assertThat(requestsBySequence.values())
+                .allSatisfy(requests -> assertThat(requests).isLessThanOrEqualTo(StreamedFollower.UNANSWERED_MAX));
+    }
+
     @Test
     void sendsLargeEntriesOnTheRaftPortAndReturns() throws IOException {
         RaftDivision leader = streamingLeader(3);
@@ -249,6 +297,7 @@ class ReplicationStreamIT {
         replicator(leader).refresh();
 
         await("the refresh", () -> replicator(leader).fallbacks() > fallbacks);
+        assertThat(leader.streamedMillis(follower)).isGreaterThanOrEqualTo(2_000);
         awaitStreams(leader, 1);
         assertThat(leader.streamedMillis(follower)).isGreaterThanOrEqualTo(2_000);
         assertThat(leader.connectedMillis(follower)).isGreaterThanOrEqualTo(2_000);
@@ -414,21 +463,23 @@ class ReplicationStreamIT {
         ManagedChannel channel = Channels.open(address(member), clientLoops, clientLoops.group());
         closing.add(channel::shutdownNow);
         List<ReplicationMessage> replies = new CopyOnWriteArrayList<>();
-        ReplicationGrpc.newStub(channel)
-                .replicate(new StreamObserver<>() {
-                    @Override
-                    public void onNext(ReplicationFrame reply) {
-                        replies.addAll(reply.getMessagesList());
-                    }
-
-                    @Override
-                    public void onError(Throwable cause) {}
-
-                    @Override
-                    public void onCompleted() {}
-                })
-                .onNext(frame);
+        ReplicationGrpc.newStub(channel).replicate(onEachMessage(replies::add)).onNext(frame);
         return replies;
+    }
+
+    private static StreamObserver<ReplicationFrame> onEachMessage(Consumer<ReplicationMessage> action) {
+        return new StreamObserver<>() {
+            @Override
+            public void onNext(ReplicationFrame frame) {
+                frame.getMessagesList().forEach(action);
+            }
+
+            @Override
+            public void onError(Throwable cause) {}
+
+            @Override
+            public void onCompleted() {}
+        };
     }
 
     /** Starts a group of so many voters, with election timeouts that a busy machine does not exceed. */

@@ -60,7 +60,7 @@ public final class TransferAction implements InstructionAction {
         if (!leaders.answering(division).contains(target)) {
             throw new RefusedException("the target is not responding");
         }
-        if (division.lagMillis() > timeoutMillis / 2 && Warmth.isWarmingUp()) {
+        if (division.lagMillis() > timeoutMillis / 4 && Warmth.isWarmingUp()) {
             LOG.info(
                     "event=leadership-transfer-postponed shard={} target={} why=\"this server has just started and is overloaded\"",
                     order.message().getShard(),
