@@ -1,7 +1,7 @@
 # Starts nodes on Java 25 and later from an AOT cache, which has the classes and the method profiles of a loaded node; see
 # docs/internals/command-line.md#the-aot-cache. Source this file after classdata.sh, beside whose archives the cache is kept.
 # shellcheck shell=bash
-# shellcheck disable=SC2154 # set by read_user_options and class_data_prepare
+# shellcheck disable=SC2153,SC2154 # set by read_user_options and class_data_prepare
 # shellcheck disable=SC2034 # the launcher uses CLASS_DATA
 
 # Makes the cache if that is asked for. For a node or a server, replaces the class data archive in CLASS_DATA with it.
