@@ -45,7 +45,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
@@ -85,21 +85,21 @@
     <assertj.version>3.27.7</assertj.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <eclipse-collections.version>10.4.0</eclipse-collections.version>
+    <eclipse-collections.version>13.0.0</eclipse-collections.version>
     <errorprone-annotations.version>2.54.0</errorprone-annotations.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <fastcsv.version>4.4.0</fastcsv.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <fastcsv.version>4.4.1</fastcsv.version>
     <!-- 1.86 needs a class that the Netty 4.1 of Spring Boot 3.5 lacks. -->
     <grpc.version>1.85.1</grpc.version>
     <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.23.1</jackson.version>
-    <japicmp.version>0.27.0</japicmp.version>
+    <japicmp.version>1.1.0</japicmp.version>
     <jedis.version>8.0.2</jedis.version>
     <jline.version>4.7.1</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.5</junit.version>
-    <kotlin.version>1.9.25</kotlin.version>
+    <kotlin.version>2.5.0</kotlin.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <logback.version>1.6.10</logback.version>
     <luaj.version>3.0.1</luaj.version>
@@ -111,8 +111,11 @@
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.10.0</prometheus.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <!-- Generated code needs a runtime at least as new, and applications that use release 0.6 may have pinned this one. -->
+    <protoc.version>4.36.2</protoc.version>
     <ratis.version>3.3.0</ratis.version>
+    <!-- The one that this release of Ratis was built with. -->
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
     <slf4j.version>2.0.20</slf4j.version>
     <createSourcesJar>false</createSourcesJar>
@@ -527,7 +530,7 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -554,21 +557,21 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
+            <protoc>${protoc.version}</protoc>
             <sourceDirectories>
               <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
             </sourceDirectories>
             <embedSourcesInClassOutputs>true</embedSourcesInClassOutputs>
-            <binaryMavenPlugins>
-              <binaryMavenPlugin>
+            <plugins>
+              <plugin kind="binary-maven">
                 <groupId>io.grpc</groupId>
                 <artifactId>protoc-gen-grpc-java</artifactId>
                 <version>${grpc.version}</version>
                 <options>@generated=omit</options>
-              </binaryMavenPlugin>
-            </binaryMavenPlugins>
+              </plugin>
+            </plugins>
           </configuration>
           <executions>
             <execution>
@@ -581,7 +584,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-antrun-plugin</artifactId>
-          <version>3.1.0</version>
+          <version>3.2.0</version>
           <executions>
             <execution>
               <id>make-test-temp-directory</id>
@@ -600,17 +603,17 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-assembly-plugin</artifactId>
-          <version>3.7.1</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
-          <version>3.4.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.15.0</version>
+          <version>3.16.0</version>
           <configuration>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
@@ -626,17 +629,17 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.5.0</version>
+          <version>3.8.0</version>
           <executions>
             <execution>
               <id>enforce-house-rules</id>
@@ -647,12 +650,12 @@
               <configuration>
                 <rules>
                   <requireJavaVersion>
-                    <version>[17,)</version>
-                    <message>RingKV needs a JDK 17 or newer to build; set JAVA_HOME to one.</message>
+                    <version>[25,)</version>
+                    <message>RingKV needs a JDK 25 or newer to build; set JAVA_HOME to one.</message>
                   </requireJavaVersion>
                   <requireMavenVersion>
-                    <version>[3.8,)</version>
-                    <message>RingKV needs Maven 3.8 or newer to build.</message>
+                    <version>[3.10,)</version>
+                    <message>RingKV needs Maven 3.10 or newer to build.</message>
                   </requireMavenVersion>
                   <requirePluginVersions />
                   <banDuplicatePomDependencyVersions />
@@ -690,7 +693,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- Each JVM has a thousand ports of its own, below the ephemeral range. -->
             <!-- Most code runs only briefly, so on two cores the C2 JIT compiler costs more time than it saves. -->
@@ -717,12 +720,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-jar-plugin</artifactId>
-          <version>3.4.2</version>
+          <version>3.5.1</version>
           <configuration>
             <archive>
               <manifest>
@@ -747,7 +750,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -757,12 +760,12 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>@{argLine} ${test.jvm} -XX:+UseParallelGC -Xmn600m ${test.unit.jit} -Xmx${test.unit.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
             <excludedGroups>${test.excludedTags}</excludedGroups>
@@ -780,7 +783,7 @@
         <plugin>
           <groupId>org.jacoco</groupId>
           <artifactId>jacoco-maven-plugin</artifactId>
-          <version>0.8.15</version>
+          <version>0.8.16</version>
           <configuration>
             <!-- Without this the agent also counts in Ratis, gRPC and Netty. -->
             <includes>
@@ -862,7 +865,8 @@
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
-                  <arg>-Xplugin:ErrorProne -Xep:ArrayRecordComponent:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.ringkv</arg>
+                  <!-- Apart from the first, the checks that are off only prefer one correct style to another. -->
+                  <arg>-Xplugin:ErrorProne -Xep:ArrayRecordComponent:OFF -Xep:BoxingComparator:OFF -Xep:ExposedPrivateType:OFF -Xep:IfChainToSwitch:OFF -Xep:RefactorSwitch:OFF -Xep:UnnamedVariable:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=io.ringkv</arg>
                 </compilerArgs>
               </configuration>
             </plugin>
@@ -1018,7 +1022,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution>
                 <goals>
@@ -1116,7 +1120,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
-            <version>3.5.1</version>
+            <version>3.8.1</version>
             <executions>
               <execution>
                 <goals>

@@ -1,4 +1,4 @@
-# Starts nodes on Java 25 and later from an AOT cache, which has the classes and the method profiles of a loaded node; see
+# Starts nodes from an AOT cache, which has the classes and the method profiles of a loaded node; see
 # docs/internals/command-line.md#the-aot-cache. Source this file after classdata.sh, beside whose archives the cache is kept.
 # shellcheck shell=bash
 # shellcheck disable=SC2153,SC2154 # set by read_user_options and class_data_prepare
@@ -7,7 +7,7 @@
 # Makes the cache if that is asked for. For a node or a server, replaces the class data archive in CLASS_DATA with it.
 aot_cache() { # distribution, yes or later to make a cache that is missing or out of date, command
   local directory archive installed
-  [ "${JAVA_MAJOR:-0}" -ge 25 ] && [[ $2 = yes || $3 = server ]] && class_data_locate "$1" aot || return 0
+  [[ $2 = yes || $3 = server ]] && class_data_locate "$1" aot || return 0
   [ "$3" != server ] || aot_suits_options || return 0
   [[ $2 = no || $installed = yes ]] || aot_tried "$1" "$archive" || aot_make "$1" "$archive" "$2" || true
   if [ "$3" = server ] && class_data_usable "$1" "$archive" && aot_is_intact "$archive"; then

@@ -1,4 +1,4 @@
-# Finds the JDK and Maven that RingKV needs; installs what is missing where it knows how. To be sourced.
+# Finds the JDK and Maven that RingKV needs; installs a missing JDK where it knows how. To be sourced.
 # shellcheck shell=bash
 
 # shellcheck source=scripts/lib/portable.sh
@@ -6,15 +6,15 @@
 
 # The root directory in which to look for tools and /etc/os-release; tests set it.
 readonly TOOLCHAIN_ROOT=${RINGKV_TOOLCHAIN_ROOT:-}
-readonly RINGKV_JAVA_MINIMUM=17
-readonly RINGKV_MAVEN_MINIMUM=3.8
+readonly RINGKV_JAVA_MINIMUM=25
+readonly RINGKV_MAVEN_MINIMUM=3.10
 
 toolchain_say() { printf '%s\n' "$*" >&2; }
 
 # Runs a program for its version, without the agents, ports and log files that are meant for another JVM.
 toolchain_ask() (unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS && exec "$@")
 
-# Version of the Java in a directory, such as 17.0.15; nothing when there is none. Reads a file where possible, because
+# Version of the Java in a directory, such as 25.0.3; nothing when there is none. Reads a file where possible, because
 # starting a JVM takes longer than many commands do.
 toolchain_java_version() { # java home
   local version='' pattern=$'(^|\n)JAVA_VERSION="([^"]*)"' release=''
@@ -26,7 +26,7 @@ toolchain_java_version() { # java home
   printf '%s' "$version"
 }
 
-# Major version of the Java in a directory, such as 17; nothing when there is none.
+# Major version of the Java in a directory, such as 25; nothing when there is none.
 toolchain_java_major() { # java home
   local version
   version=$(toolchain_java_version "$1")
@@ -130,99 +130,69 @@ toolchain_system() {
   esac
 }
 
-# The newest-known-good JDK package this Debian or Ubuntu offers.
-toolchain_debian_jdk() {
-  local package
-  for package in openjdk-17-jdk-headless openjdk-21-jdk-headless openjdk-25-jdk-headless; do
-    if [ -n "$(apt-cache show --no-all-versions "$package" 2>/dev/null)" ]; then
-      echo "$package"
-      return
-    fi
-  done
-  echo default-jdk-headless
-}
-
-toolchain_apt_install() { # missing: jdk, maven, or both
-  local packages=() name
-  apt-get -o DPkg::Lock::Timeout=300 update || return 1
-  for name in "$@"; do
-    case "$name" in
-      jdk) packages+=("$(toolchain_debian_jdk)") ;;
-      *) packages+=("$name") ;;
-    esac
-  done
-  DEBIAN_FRONTEND=noninteractive \
-    apt-get -o DPkg::Lock::Timeout=300 install -y --no-install-recommends "${packages[@]}"
-}
-
-# Installs what is missing, or prints the command that would and fails.
-toolchain_install() { # missing: jdk, maven, or both
-  local missing=$* log
+# Installs a JDK, or prints the command that would and fails.
+toolchain_install_jdk() {
+  local package=openjdk-$RINGKV_JAVA_MINIMUM-jdk-headless log
   case "$(toolchain_system)" in
     debian)
-      if [ "$(id -u)" != 0 ]; then
-        toolchain_say "ringkv: missing: $missing. Install it with:  sudo apt-get update && sudo apt-get install -y openjdk-17-jdk-headless maven"
-        return 1
-      fi
-      toolchain_say "ringkv: missing: $missing; installing it with apt-get ..."
+      [ "$(id -u)" = 0 ] || { toolchain_need_jdk "sudo apt-get update && sudo apt-get install -y $package"; return; }
+      toolchain_say "ringkv: missing: jdk; installing it with apt-get ..."
       log=$(mktemp)
-      if ! toolchain_apt_install "$@" >"$log" 2>&1 </dev/null; then
+      if ! { apt-get -o DPkg::Lock::Timeout=300 update && DEBIAN_FRONTEND=noninteractive \
+        apt-get -o DPkg::Lock::Timeout=300 install -y --no-install-recommends "$package"; } >"$log" 2>&1 </dev/null; then
         tail -n 20 "$log" >&2
-        toolchain_say "ringkv: apt-get could not install: $missing. Its full output is in $log; install a JDK $RINGKV_JAVA_MINIMUM or newer and Maven $RINGKV_MAVEN_MINIMUM or newer by hand, then try again."
+        toolchain_say "ringkv: apt-get could not install $package, which Debian 12 and older lack. Its full output is in $log; install a JDK $RINGKV_JAVA_MINIMUM or newer by hand, then try again."
         return 1
       fi
       rm -f "$log"
       ;;
-    fedora) toolchain_need "$missing" 'sudo dnf install java-17-openjdk-devel maven' ;;
-    alpine) toolchain_need "$missing" 'sudo apk add openjdk17-jdk maven' ;;
-    arch) toolchain_need "$missing" 'sudo pacman -S jdk17-openjdk maven' ;;
-    macos) toolchain_need "$missing" 'brew install openjdk@17 maven' ;;
+    fedora) toolchain_need_jdk "sudo dnf install java-$RINGKV_JAVA_MINIMUM-openjdk-devel" ;;
+    alpine) toolchain_need_jdk "sudo apk add openjdk$RINGKV_JAVA_MINIMUM-jdk" ;;
+    arch) toolchain_need_jdk 'sudo pacman -S jdk-openjdk' ;;
+    macos) toolchain_need_jdk 'brew install openjdk' ;;
     *)
-      toolchain_say "ringkv: missing: $missing. Install a JDK $RINGKV_JAVA_MINIMUM or newer and Maven $RINGKV_MAVEN_MINIMUM or newer and put them on the PATH."
+      toolchain_say "ringkv: missing: jdk. Install a JDK $RINGKV_JAVA_MINIMUM or newer and put it on the PATH."
       return 1
       ;;
   esac
 }
 
-toolchain_need() { # what is missing, command
-  toolchain_say "ringkv: missing: $1. Install it with:  $2"
+toolchain_need_jdk() { # command
+  toolchain_say "ringkv: missing: jdk. RingKV needs Java $RINGKV_JAVA_MINIMUM or newer. Install it with:  $1"
   return 1
 }
 
-# For building: sets and exports JAVA_HOME (a JDK) and sets MVN; installs what is missing.
-toolchain_for_building() {
-  local home missing=()
-  home=$(toolchain_find_java javac) || return 1
-  [ -n "$home" ] || missing+=(jdk)
-  MVN=$(JAVA_HOME=$home toolchain_find_maven)
-  [ -n "$MVN" ] || missing+=(maven)
-  if [ ${#missing[@]} -gt 0 ]; then
-    toolchain_install "${missing[@]}" || return 1
-    home=$(toolchain_find_java javac) || return 1
-    MVN=$(JAVA_HOME=$home toolchain_find_maven)
-    if [ -z "$home" ] || [ -z "$MVN" ]; then
-      toolchain_say "ringkv: installed ${missing[*]}, but no JDK $RINGKV_JAVA_MINIMUM or newer with Maven $RINGKV_MAVEN_MINIMUM or newer was found; put them on the PATH."
-      return 1
-    fi
-  fi
-  export JAVA_HOME=$home
-}
-
-# For running: sets JAVA, the program, and JAVA_MAJOR and JAVA_VERSION_TEXT, its version.
-toolchain_for_running() {
+# Prints the home of a usable Java, after installing one if there is none.
+toolchain_provide_java() { # tool: java or javac
   local home
-  home=$(toolchain_find_java java) || return 1
+  home=$(toolchain_find_java "$1") || return 1
   if [ -z "$home" ]; then
-    toolchain_install jdk || return 1
-    home=$(toolchain_find_java java) || return 1
+    toolchain_install_jdk && home=$(toolchain_find_java "$1") || return 1
     if [ -z "$home" ]; then
       toolchain_say "ringkv: installed a JDK, but no Java $RINGKV_JAVA_MINIMUM or newer was found; put it on the PATH."
       return 1
     fi
   fi
-  # shellcheck disable=SC2034
+  printf '%s' "$home"
+}
+
+# For building: sets and exports JAVA_HOME (a JDK) and sets MVN. The Maven of Debian and Ubuntu is too old to install.
+toolchain_for_building() {
+  local home
+  home=$(toolchain_provide_java javac) || return 1
+  MVN=$(JAVA_HOME=$home toolchain_find_maven)
+  if [ -z "$MVN" ]; then
+    toolchain_say "ringkv: missing: maven. Install Apache Maven $RINGKV_MAVEN_MINIMUM or newer from https://maven.apache.org/download.cgi and put it on the PATH."
+    return 1
+  fi
+  export JAVA_HOME=$home
+}
+
+# For running: sets JAVA, the program, and JAVA_VERSION_TEXT, its version.
+# shellcheck disable=SC2034 # the launcher uses them
+toolchain_for_running() {
+  local home
+  home=$(toolchain_provide_java java) || return 1
   JAVA=$home/bin/java
   JAVA_VERSION_TEXT=$(toolchain_java_version "$home")
-  # shellcheck disable=SC2034
-  JAVA_MAJOR=${JAVA_VERSION_TEXT%%[!0-9]*}
 }

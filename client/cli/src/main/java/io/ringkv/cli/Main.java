@@ -23,7 +23,7 @@ public final class Main {
     public static final CommandTree COMMANDS = new CommandTree() {
         private @Nullable CommandSpec model;
 
-        /** Building all commands takes far longer than most of them run, so it is done once. */
+        /* Building all commands takes far longer than most of them run, so it is done once. */
         @Override
         public synchronized CommandSpec model() {
             model = model == null ? commandLine(CliContext.ofProcess()).getCommandSpec() : model;

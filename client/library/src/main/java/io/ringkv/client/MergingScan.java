@@ -158,6 +158,7 @@ final class MergingScan implements ScanCursor {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void failIfUnplanned(CompletableFuture<ScanPage> future) {
         if (pending == future && !planned) {
             fail(lastFailedPlan == null ? core.noRoute() : lastFailedPlan);

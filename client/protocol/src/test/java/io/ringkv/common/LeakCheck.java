@@ -33,7 +33,7 @@ public final class LeakCheck implements BeforeAllCallback {
             "|",
             // The JDK's defaults for asynchronous stages, parallel streams and their timeouts
             "ForkJoinPool\\.commonPool-.*|CompletableFutureDelayScheduler",
-            // Java 17 cannot close an HttpClient; its threads end after a garbage collection.
+            // The threads of an HttpClient that is not closed end after a garbage collection.
             "HttpClient-\\d+-.*",
             // The JDK's Flight Recorder keeps its threads after the last recording.
             "JFR .*",

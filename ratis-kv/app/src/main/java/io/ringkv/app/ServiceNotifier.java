@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Tells systemd when the process is ready, and what it waits for. Used by one thread.
  *
- * <p>Java 17 cannot send a datagram to a Unix socket, so each message runs {@code systemd-notify}, and the unit needs
- * {@code NotifyAccess=all}.
+ * <p>Java's sockets cannot send a datagram to a Unix socket, so each message runs {@code systemd-notify}, and the unit
+ * needs {@code NotifyAccess=all}.
  */
 final class ServiceNotifier {
     /**

@@ -155,7 +155,7 @@ final class CallGuard implements ServerInterceptor {
             return new CheckedListener<>(service) {
                 private boolean isRefused;
 
-                /**
+                /*
                  * A user's small request is parsed even without the right, so that the audit log says what it tried.
                  */
                 @Override

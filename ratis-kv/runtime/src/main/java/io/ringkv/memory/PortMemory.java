@@ -63,6 +63,7 @@ public final class PortMemory {
      * Lets the account exceed the limit if no other does. Otherwise returns false, and runs the callback when memory is
      * freed.
      */
+    @SuppressWarnings("ReferenceEquality")
     synchronized boolean exceedOrWait(Object account, BooleanSupplier fits, Runnable wake) {
         // Another thread may just have freed memory, and found no account waiting.
         if (fits.getAsBoolean()) {
@@ -77,6 +78,7 @@ public final class PortMemory {
         return exceeding == account;
     }
 
+    @SuppressWarnings("ReferenceEquality")
     void stopExceeding(Object account) {
         if (exceeding == account) {
             exceeding = null;

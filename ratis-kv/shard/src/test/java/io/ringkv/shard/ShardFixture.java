@@ -54,7 +54,6 @@ public final class ShardFixture implements RecordSource {
     private int incarnation = 1;
     private int shard = SHARD.value();
 
-    /** A shard before its first entry. */
     /** The Raft term of the next entries. */
     long term = 1;
 

@@ -79,7 +79,7 @@ class ManyServersIT {
         return Thread.getAllStackTraces().keySet().stream()
                 .filter(thread ->
                         !thread.getName().contains(SimulatedFleet.THREAD) && !thread.equals(Thread.currentThread()))
-                .mapToLong(thread -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId()))
+                .mapToLong(thread -> ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId()))
                 .sum();
     }
 }

@@ -157,6 +157,7 @@ class CodecTest {
     }
 
     @Test
+    @SuppressWarnings("AvoidValueSetter")
     void refusesAnEventThatItDoesNotKnowOrThatIsNotValid() {
         ServerMarkedEvent marked = ServerMarkedEvent.newBuilder()
                 .setServerId(1)

@@ -19,6 +19,8 @@ import java.util.function.Supplier;
  */
 public final class FollowMetrics implements AutoCloseable {
     private static final int THREADS = 4;
+
+    @SuppressWarnings("InlineFormatString")
     private static final String TEXT = """
         # HELP ringkv_backup_point_timestamp_seconds The time of the newest restorable point; 0 if there is none.
         # TYPE ringkv_backup_point_timestamp_seconds gauge

@@ -77,6 +77,7 @@ public final class DoctorCommand extends ClientCommand {
     }
 
     /** An unreachable cluster is reported as a finding, so that the machine checks still run. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     private List<DoctorFinding> checkCluster(RingKvClient client) throws InterruptedException {
         try {
             ClusterView view = new ClusterView(

@@ -319,6 +319,7 @@ public final class RingSvg {
         return XmlEscapers.xmlContentEscaper().escape(text.replaceAll("\\p{Cc}", "?"));
     }
 
+    @SuppressWarnings("AnnotateFormatMethod")
     private void add(String format, Object... values) {
         svg.append(String.format(Locale.ROOT, format, values));
     }

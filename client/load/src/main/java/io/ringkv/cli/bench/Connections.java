@@ -74,6 +74,7 @@ final class Connections implements AutoCloseable {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public void close() {
         RingKvClient first = clients.get(0);
         // Where commands share a client, all of these are the same one.

@@ -55,7 +55,7 @@ public enum ErrorCode {
     INVALID_CONFIG_VALUE(119, CONFIG, "A configuration value is invalid.", "Use a value of the expected form."),
     CONFIG_FILE_UNREADABLE(
             120, CONFIG, "The configuration file cannot be read.", "Check its path, permissions and syntax."),
-    WRONG_JDK(121, CONFIG, "The Java runtime is too old.", "Use Java 17 or newer; check JAVA_HOME."),
+    WRONG_JDK(121, CONFIG, "The Java runtime is too old.", "Use Java 25 or newer; check JAVA_HOME."),
     INPUT_MALFORMED(122, "The input has a malformed record.", "Correct the record and try again."),
     SESSION_TOKEN_INVALID(
             123,

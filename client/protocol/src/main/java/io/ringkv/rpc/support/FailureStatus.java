@@ -188,6 +188,7 @@ public final class FailureStatus {
     }
 
     /** Returns the root cause, such as a refused connection, which says more than the exceptions that wrap it. */
+    @SuppressWarnings("ReferenceEquality")
     private static @Nullable Throwable rootOf(Status status) {
         Throwable root = status.getCause();
         while (root != null && root.getCause() != null && root.getCause() != root) {

@@ -84,7 +84,7 @@ class IdentitiesTest {
                 Stream.generate(() -> kind.draw().apply(random)).limit(1000).toList();
 
         List<T> byText = new ArrayList<>(drawn);
-        byText.sort(Comparator.comparing(T::toString));
+        byText.sort(Comparator.comparing(Object::toString));
 
         assertThat(drawn.stream().sorted().toList()).as("seed %d", SEED).isEqualTo(byText);
         assertThat(drawn.get(0).compareTo(drawn.get(0))).isZero();

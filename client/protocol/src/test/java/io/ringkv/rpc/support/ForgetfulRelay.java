@@ -108,6 +108,7 @@ public final class ForgetfulRelay implements AutoCloseable {
             run(() -> pass(to, from));
         }
 
+        @SuppressWarnings("ReferenceEquality")
         private void pass(Socket source, Socket sink) throws IOException {
             InputStream in = source.getInputStream();
             OutputStream out = sink.getOutputStream();

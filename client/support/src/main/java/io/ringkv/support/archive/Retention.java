@@ -168,6 +168,7 @@ public final class Retention {
      *
      * @param copy the names of all its files, such as {@code points/000000001.point}
      */
+    @SuppressWarnings("MixedMutabilityReturnType")
     public List<String> expired(List<String> copy) {
         BitSet points = archive.numbers(Kind.POINT);
         int number = points.nextSetBit(0);

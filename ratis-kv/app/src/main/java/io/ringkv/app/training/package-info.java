@@ -1,4 +1,4 @@
-/** The run from which the launcher makes a node's AOT cache on Java 25 and later. */
+/** The run from which the launcher makes a node's AOT cache. */
 @NullMarked
 package io.ringkv.app.training;
 

@@ -166,7 +166,7 @@ final class WrongSplits {
                         : result;
             }
 
-            /** Leaves all queries to {@link #query}. */
+            /* Leaves all queries to {@link #query}. */
             @Override
             public <T> @Nullable T queryHeap(Function<ShardView, T> query) {
                 return null;

@@ -59,7 +59,7 @@ final class WrongWatches {
                 return result instanceof QueryResult page ? (T) change.apply(page) : result;
             }
 
-            /** Leaves all queries to {@link #query}. */
+            /* Leaves all queries to {@link #query}. */
             @Override
             public <T> @Nullable T queryHeap(Function<ShardView, T> query) {
                 return null;

@@ -31,6 +31,7 @@ public final class FaultSchedule {
      * @param timeMillis length of the load
      * @param faultMillis how long each fault lasts; 0 means random, depending on its kind
      */
+    @SuppressWarnings("MixedMutabilityReturnType")
     public static List<Fault> plan(
             List<FaultKind> named, Set<Target> targets, long seed, long timeMillis, long faultMillis) {
         List<FaultKind> kinds = named.stream()

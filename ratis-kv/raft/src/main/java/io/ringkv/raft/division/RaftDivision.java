@@ -168,6 +168,7 @@ public final class RaftDivision {
         return now.previous().isEmpty() && now.current().equals(Set.of(RaftIds.member(division.getId())));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private Voters voters() {
         RaftConfiguration configuration = division.getRaftConf();
         Voters known = voters;
@@ -203,6 +204,7 @@ public final class RaftDivision {
      * Term of the entry that holds the newest configuration; 0 when it is not known. Reads a small file once per
      * configuration that is not in the log any more.
      */
+    @SuppressWarnings("ReferenceEquality")
     public long configurationTerm() {
         RaftConfiguration configuration = division.getRaftConf();
         ConfigurationTerm known = configurationTerm;
@@ -255,6 +257,7 @@ public final class RaftDivision {
     }
 
     /** The {@link #followers} of a division of Ratis. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     public static List<FollowerProgress> followersOf(RaftServer.Division division) {
         long[] match = division.getInfo().getFollowerMatchIndices();
         if (match == null) {

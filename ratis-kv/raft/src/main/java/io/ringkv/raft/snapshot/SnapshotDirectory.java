@@ -404,6 +404,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
         deleteOrphanParts();
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType")
     static List<Path> list(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return List.of();

@@ -162,6 +162,7 @@ public final class GroupDirectory {
      * The voters the group begins with, as long as this member knows none from the log: to be handed to Ratis when it
      * is opened. Empty once it does, or when it was never told.
      */
+    @SuppressWarnings("MixedMutabilityReturnType")
     public List<RaftMember> firstVoters() throws IOException {
         Path file = root.resolve(FIRST_VOTERS);
         if (!Files.exists(file) || Files.exists(current.resolve(CONFIGURATION)) || last() != null) {

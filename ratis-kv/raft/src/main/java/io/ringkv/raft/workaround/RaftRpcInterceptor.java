@@ -125,7 +125,7 @@ public final class RaftRpcInterceptor implements ServerInterceptor, AppendRules 
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         InterceptedCall<Q, R> answers = new InterceptedCall<>(call, replies);
         return new SimpleForwardingServerCallListener<>(next.startCall(answers, headers)) {
-            /** The group of a unary election call, which gRPC executes at half-close. */
+            /* The group of a unary election call, which gRPC executes at half-close. */
             private @Nullable InterceptedGroup elects;
 
             private final CallAdmission admission = new CallAdmission(self, RaftRpcInterceptor.this::of);

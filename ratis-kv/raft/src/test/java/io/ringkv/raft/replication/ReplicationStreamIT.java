@@ -109,7 +109,7 @@ class ReplicationStreamIT {
         LongAccumulator mostBytes = new LongAccumulator(Math::max, 0);
 
         await("some seconds of heartbeats", () -> {
-            long[] ids = appenderThreads().stream().mapToLong(Thread::getId).toArray();
+            long[] ids = appenderThreads().stream().mapToLong(Thread::threadId).toArray();
             LongStream.of(threads.getThreadAllocatedBytes(ids)).forEach(mostBytes::accumulate);
             return Stream.of(threads.getThreadInfo(ids)).anyMatch(info -> info != null && info.getWaitedCount() >= 80);
         });

@@ -51,6 +51,7 @@ final class CertificateNames {
     }
 
     /** The common name or, only if the subject has none, the alternative names of these types. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     private static List<String> names(X509Certificate certificate, int... types) throws CertificateParsingException {
         if (!commonNames(certificate).isEmpty()) {
             return Stream.ofNullable(commonName(certificate)).toList();

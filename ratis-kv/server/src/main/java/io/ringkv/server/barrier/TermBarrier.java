@@ -202,6 +202,7 @@ public final class TermBarrier implements ReadBarrier {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private ReadBatch batchFor(ShardReplica replica) {
         List<ReadBatch> batches = waiting.computeIfAbsent(replica.group(), group -> new ArrayList<>(1));
         if (batches.isEmpty() || batches.get(batches.size() - 1).replica() != replica) {

@@ -76,6 +76,7 @@ final class FanOut {
 
         private final List<ReplyTarget> targets = new ArrayList<>(4);
 
+        @SuppressWarnings("ReferenceEquality")
         void add(ReplyTarget target) {
             // Search from the end: replies to one client are usually adjacent.
             for (int i = targets.size() - 1; i >= 0; i--) {

@@ -31,11 +31,13 @@ public final class ShardBatchers {
     }
 
     /** Returns the batcher of this replica instance, closing the batcher of an earlier replica of the same group. */
+    @SuppressWarnings("ReferenceEquality")
     public ShardBatcher of(ShardReplica replica) {
         ShardBatcher batcher = batchers.get(replica.group());
         return batcher != null && batcher.replica() == replica ? batcher : replace(replica);
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private synchronized ShardBatcher replace(ShardReplica replica) {
         ShardBatcher former = batchers.get(replica.group());
         if (former != null && former.replica() == replica) {
@@ -50,6 +52,7 @@ public final class ShardBatchers {
     }
 
     /** Rejects queued writes whose deadline has passed, and drops batchers whose replica is gone. */
+    @SuppressWarnings("ReferenceEquality")
     public void sweep(ReplicaHost host) {
         batchers.forEach((group, batcher) -> {
             if (host.replica(group) == batcher.replica()) {

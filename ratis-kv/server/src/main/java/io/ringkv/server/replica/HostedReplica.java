@@ -49,6 +49,7 @@ public final class HostedReplica implements ShardReplica {
     private record Voters(Set<Long> source, Set<ServerId> ids) {
         private static final Voters NONE = new Voters(Set.of(), Set.of());
 
+        @SuppressWarnings("ReferenceEquality")
         static Voters of(Set<Long> source, Voters known) {
             return source == known.source
                     ? known

@@ -319,7 +319,7 @@ final class BarrierMutants {
             @Override
             ShardReplica replica(BarrierOnlyReplica real, ModelRaft raft) {
                 return new SeenReplica(real) {
-                    /** The age of the view that is returned, in calls. */
+                    /* The age of the view that is returned, in calls. */
                     private static final int LOOKS = 8;
 
                     private final Deque<DivisionView> looks = new ArrayDeque<>();

@@ -138,6 +138,7 @@ class GrpcPeerConfirmationsTest {
         }));
     }
 
+    @SuppressWarnings("JUnitMethodInvoked")
     private void askUntilStreamed() {
         for (int before = streamed.get(); streamed.get() == before; ) {
             bringsTheAnswerOfTheServer();
@@ -145,6 +146,7 @@ class GrpcPeerConfirmationsTest {
     }
 
     @Test
+    @SuppressWarnings("JUnitMethodInvoked")
     void movesToTheStreamOnceTheServerHasIt() {
         bringsTheAnswerOfTheServer();
         offerStream();

@@ -145,6 +145,7 @@ class MalformedRequestsTest {
                                 OpenOp.newBuilder().setClientId(KEY))));
     }
 
+    @SuppressWarnings("AvoidValueSetter")
     static Stream<Arguments> wrongReadsAndTypes() {
         return Stream.of(
                 refused(

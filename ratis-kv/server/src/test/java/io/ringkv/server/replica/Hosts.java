@@ -259,6 +259,7 @@ public final class Hosts implements AutoCloseable {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality")
     int numberOf(ShardReplica replica) {
         return hosts.entrySet().stream()
                 .filter(entry -> entry.getValue().replica(replica.shard()) == replica)

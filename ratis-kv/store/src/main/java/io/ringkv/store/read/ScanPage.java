@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param revision shard revision of the state that was read
  */
 public record ScanPage(List<StoredRecord> records, byte @Nullable [] next, long revision) {
-    /** Not a compact constructor, because javac 17 would hide its {@code @Nullable} from other modules. */
+    /** Not a compact constructor, because javac would hide its {@code @Nullable} from other modules. */
     public ScanPage(List<StoredRecord> records, byte @Nullable [] next, long revision) {
         this.records = List.copyOf(records);
         this.next = next;

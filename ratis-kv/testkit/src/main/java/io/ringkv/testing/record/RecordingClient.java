@@ -115,6 +115,7 @@ final class RecordingClient extends ForwardingClient {
         return conditional(key, expectation, Datum.nothing(), () -> client.compareAndDelete(key, expectation, options));
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private CompletableFuture<CompareAndSetResult> conditional(
             Bytes key, Expectation expectation, Datum next, Supplier<CompletableFuture<CompareAndSetResult>> call) {
         if (expectation instanceof Expectation.HasRevision) {

@@ -306,6 +306,7 @@ final class Recovery {
                         + shard.record().id() + " --from " + label(best.server()) + ".";
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType")
     private List<String> losses(ManagedShard shard, Candidate best) {
         String gone = shard.record().voters().stream()
                 .filter(voter -> !voter.equals(best.server()))

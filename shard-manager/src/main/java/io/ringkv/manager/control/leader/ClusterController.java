@@ -346,6 +346,7 @@ public final class ClusterController {
     }
 
     /** The server's current instructions, based on its last heartbeat. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     public List<Instruction> instructionsFor(ServerId server) {
         if (!isActing()) {
             return List.of();

@@ -107,7 +107,7 @@ final class LeaderSpread {
         while (server != source) {
             Integer shard = shardInto[server];
             int previous = leaderOf[shard];
-            shardsOf.get(previous).remove(shard);
+            shardsOf.get(previous).remove(/* element */ shard);
             shardsOf.get(server).add(shard);
             leaderOf[shard] = server;
             server = previous;

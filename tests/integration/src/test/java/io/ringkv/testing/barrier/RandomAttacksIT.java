@@ -128,6 +128,7 @@ class RandomAttacksIT {
         servers.handOver(successor, VICTIM);
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType")
     private static List<Fault> cut(ShardServers servers, Attack attack, Random random) {
         List<Fault> faults = new ArrayList<>();
         switch (attack) {

@@ -98,7 +98,10 @@ final class SplitIT {
     private final List<Manifest> backups = new ArrayList<>();
     private final List<LeaseId> leases = new ArrayList<>();
     private final List<DistributedLock> locks = new ArrayList<>();
+
+    @SuppressWarnings("UndefinedEquals")
     private final Map<Future<?>, AtomicLong> callers = new HashMap<>();
+
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private volatile @Nullable LostReply toLose;
     private volatile boolean stopped;

@@ -54,12 +54,12 @@ final class DistributionIT {
 
     @Test
     void refusesAJavaThatIsTooOldAndNamesIt() throws Exception {
-        Path java = fakeJava("11.0.27");
+        Path java = fakeJava("21.0.7");
 
         Finished finished = run(Map.of("JAVA_HOME", java.toString()), LAUNCHER.toString(), "version");
 
         assertThat(finished.exitCode()).isEqualTo(78);
-        assertThat(finished.err()).startsWith("WRONG_JDK: ").contains(java.toString(), "Java 11", "17 or newer");
+        assertThat(finished.err()).startsWith("WRONG_JDK: ").contains(java.toString(), "Java 21", "25 or newer");
     }
 
     @Test
@@ -189,7 +189,7 @@ final class DistributionIT {
         assertThat(live).startsWith("Usage: ringkv");
 
         assertThat(help(HOME, Map.of())).isEqualTo(live);
-        assertThat(help(HOME, Map.of("JAVA_HOME", fakeJava("17.0.1").toString(), "COLUMNS", "40")))
+        assertThat(help(HOME, Map.of("JAVA_HOME", fakeJava("25.0.1").toString(), "COLUMNS", "40")))
                 .isEqualTo(live);
         assertThat(help(HOME, Map.of("RINGKV_CLASS_DATA", "off", "COLUMNS", "40")))
                 .isEqualTo(live);

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.io.TempDirFactory;
 final class PatroniIT {
     private static final Duration PATIENCE = Duration.ofMinutes(4);
 
+    @SuppressWarnings("InlineFormatString")
     private static final String CONFIG = """
             scope: shop
             name: %1$s

@@ -93,7 +93,8 @@ class AcknowledgementDefectsIT {
 
     /** If Ratis is fixed with a lock, the test fails here and does not deadlock in the vote. */
     private static void assertHoldsNoLock(Thread thread) {
-        ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(new long[] {thread.getId()}, true, true)[0];
+        ThreadInfo info =
+                ManagementFactory.getThreadMXBean().getThreadInfo(new long[] {thread.threadId()}, true, true)[0];
         assertThat(info.getLockedMonitors()).isEmpty();
         assertThat(info.getLockedSynchronizers()).isEmpty();
     }

@@ -126,10 +126,4 @@ final class AotScriptIT {
                 .contains("the training has failed", "io.ringkv.cli.Main node")
                 .doesNotContain(CACHE);
     }
-
-    @Test
-    void anOlderJavaGetsNoCache() throws Exception {
-        machine.file("jdk/release", "JAVA_VERSION=\"21.0.1\"\n");
-        assertThat(run("make", "node")).doesNotContain("AOT");
-    }
 }

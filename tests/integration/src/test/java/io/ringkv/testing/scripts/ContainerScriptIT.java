@@ -183,7 +183,7 @@ final class ContainerScriptIT {
     void theJvmsThatMakeTheClassDataArchiveInheritNothingOfTheNode() throws Exception {
         Path seen = directory.resolve("seen");
         machine.program("mkfifo", "exec " + FreshMachine.realTool("mkfifo") + " \"$@\"");
-        machine.file("jdk/release", "JAVA_VERSION=\"17.0.1\"\n").file("jdk/bin/java", """
+        machine.file("jdk/release", "JAVA_VERSION=\"25.0.1\"\n").file("jdk/bin/java", """
                 #!/bin/sh
                 case "$*" in *DumpLoadedClassList* | *-Xshare:dump*) echo "$*" $(env) >>%s ;; esac
                 """.formatted(seen));

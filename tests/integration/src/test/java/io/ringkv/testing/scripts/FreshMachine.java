@@ -79,7 +79,6 @@ final class FreshMachine {
         Files.createDirectories(root.resolve("etc"));
         Files.writeString(root.resolve("etc/os-release"), osRelease);
         program("id", "echo " + userId);
-        program("apt-cache", "[ \"$*\" != 'show --no-all-versions openjdk-17-jdk-headless' ] || echo 'Package: it'");
     }
 
     /** Where this machine has a program. */
@@ -114,33 +113,27 @@ final class FreshMachine {
         return this;
     }
 
-    /** An apt-get that installs stand-ins for a JDK and Maven when it is asked for them. */
+    /** A stand-in for Maven, and an apt-get that installs one for a JDK when it is asked for it. */
     FreshMachine workingPackages() throws IOException {
-        Path jdk = root.resolve("usr/lib/jvm/java-17-openjdk-amd64");
+        Path jdk = root.resolve("usr/lib/jvm/java-25-openjdk-amd64");
         Path stock = Files.createDirectories(directory.resolve("stock"));
         write(stock.resolve("java"), "echo \"ran ${*: -2}${LANG:+ with $LANG}${LC_ALL:+ in $LC_ALL}\"");
         write(stock.resolve("javac"), "true");
-        writeMaven(stock.resolve("mvn"), "3.8.7");
+        maven("3.10.3");
         return program("apt-get", """
                 case "$*" in *' install '*)
                   case "$*" in *openjdk*)
                     mkdir -p %1$s/bin
                     cp %2$s/java %2$s/javac %1$s/bin
-                    echo 'JAVA_VERSION="17.0.99"' >%1$s/release ;;
-                  esac
-                  case "$*" in *maven*) cp %2$s/mvn %3$s/mvn ;; esac ;;
+                    echo 'JAVA_VERSION="25.0.99"' >%1$s/release ;;
+                  esac ;;
                 esac
-                """.formatted(jdk, stock, programs));
+                """.formatted(jdk, stock));
     }
 
     /** A Maven of this version on the PATH. */
     FreshMachine maven(String version) throws IOException {
-        writeMaven(programs.resolve("mvn"), version);
-        return this;
-    }
-
-    private void writeMaven(Path file, String version) throws IOException {
-        write(file, """
+        return program("mvn", """
                 case "$*" in
                   --version) echo "Apache Maven %s (stand-in)" ;;
                   *) mkdir -p target/ringkv-1.2.3/lib target/ringkv-1.2.3/conf ;;
@@ -160,6 +153,12 @@ final class FreshMachine {
         Files.createDirectories(root.resolve(name).resolveSibling(""));
         Files.writeString(root.resolve(name), text);
         return this;
+    }
+
+    /** Like {@link #file}, for a program that writes down its call and then does this. */
+    void executable(String name, String script) throws IOException {
+        file(name, "");
+        write(root.resolve(name), script);
     }
 
     /** Takes a program off the PATH. */

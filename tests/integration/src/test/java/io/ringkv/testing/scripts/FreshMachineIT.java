@@ -35,12 +35,12 @@ final class FreshMachineIT {
         assertThat(first.exitCode()).as(first.err()).isZero();
         assertThat(first.out()).isEqualTo("ran io.ringkv.cli.Main version in C.UTF-8\n");
         assertThat(first.err())
-                .contains("missing: jdk maven; installing it with apt-get")
+                .contains("missing: jdk; installing it with apt-get")
                 .contains("building RingKV")
                 .contains("creating the class data archive");
         assertThat(installs(machine))
                 .containsExactly("apt-get -o DPkg::Lock::Timeout=300 install -y --no-install-recommends"
-                        + " openjdk-17-jdk-headless maven");
+                        + " openjdk-25-jdk-headless");
 
         Finished second = machine.run("ringkv", "version");
 
@@ -69,21 +69,28 @@ final class FreshMachineIT {
     }
 
     @Test
-    void installsOnlyWhatIsMissing() throws Exception {
-        FreshMachine machine = machine(UBUNTU_LIKE, ROOT).maven("3.8.7").workingPackages();
+    void installsAJdkBesideOneThatIsTooOld() throws Exception {
+        FreshMachine machine = machine(UBUNTU_LIKE, ROOT)
+                .workingPackages()
+                .file("usr/lib/jvm/java-17/release", "JAVA_VERSION=\"17.0.15\"\n");
+        for (String tool : List.of("java", "javac")) {
+            machine.executable("usr/lib/jvm/java-17/bin/" + tool, "exit 1");
+        }
 
         assertThat(machine.run("ringkv", "version").exitCode()).isZero();
 
         assertThat(installs(machine))
                 .singleElement()
-                .satisfies(call -> assertThat(call).endsWith(" openjdk-17-jdk-headless"));
+                .satisfies(call -> assertThat(call).endsWith(" openjdk-25-jdk-headless"));
     }
 
     @Test
     void aMavenThatIsTooOldCountsAsMissing() throws Exception {
-        Finished finished = machine(DEBIAN, NON_ROOT).maven("3.6.3").run("ringkv", "version");
+        Finished finished =
+                machine(DEBIAN, ROOT).workingPackages().maven("3.9.9").run("ringkv", "version");
 
-        assertThat(finished.err()).contains("missing: jdk maven");
+        assertThat(finished.exitCode()).isEqualTo(1);
+        assertThat(finished.err()).contains("missing: maven", "Maven 3.10 or newer");
     }
 
     @Test
@@ -94,15 +101,13 @@ final class FreshMachineIT {
 
         assertThat(finished.exitCode()).isEqualTo(1);
         assertThat(finished.out()).isEmpty();
-        assertThat(finished.err())
-                .contains("sudo apt-get update && sudo apt-get install -y openjdk-17-jdk-headless maven");
+        assertThat(finished.err()).contains("sudo apt-get update && sudo apt-get install -y openjdk-25-jdk-headless");
         assertThat(installs(machine)).isEmpty();
     }
 
     @Test
     void otherSystemsAreToldTheirCommand() throws Exception {
-        assertThat(machine("ID=fedora\n", ROOT).run("test").err())
-                .contains("sudo dnf install java-17-openjdk-devel maven");
+        assertThat(machine("ID=fedora\n", ROOT).run("test").err()).contains("sudo dnf install java-25-openjdk-devel");
     }
 
     @Test
@@ -110,7 +115,7 @@ final class FreshMachineIT {
         Finished finished = machine("ID=plan9\n", ROOT).run("test");
 
         assertThat(finished.exitCode()).isEqualTo(1);
-        assertThat(finished.err()).contains("JDK 17 or newer and Maven 3.8 or newer");
+        assertThat(finished.err()).contains("JDK 25 or newer");
     }
 
     @Test
@@ -120,7 +125,9 @@ final class FreshMachineIT {
         Finished finished = machine.run("ringkv", "version");
 
         assertThat(finished.exitCode()).isEqualTo(1);
-        assertThat(finished.err()).contains("E: no network").contains("apt-get could not install: jdk maven");
+        assertThat(finished.err())
+                .contains("E: no network")
+                .contains("apt-get could not install openjdk-25-jdk-headless");
     }
 
     @Test

@@ -15,6 +15,7 @@ public final class HistoryText {
     private HistoryText() {}
 
     /** The total, and then a line for each of the largest histories that are pinned. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     public static List<String> summary(ClusterStatus status) {
         List<ShardStatus> shards = HistoryReport.shards(status);
         if (shards.isEmpty()) {

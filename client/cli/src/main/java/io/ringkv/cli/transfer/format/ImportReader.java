@@ -122,6 +122,7 @@ public final class ImportReader implements RecordSource {
     }
 
     /** The first characters: enough of them to tell whether they begin JSON. */
+    @SuppressWarnings("JdkObsolete")
     private static String start(InputText text) throws IOException {
         StringBuilder start = new StringBuilder();
         char[] buffer = new char[1 << 10];

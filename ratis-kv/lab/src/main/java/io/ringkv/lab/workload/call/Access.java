@@ -112,6 +112,7 @@ public final class Access {
      * The options of a session read that sees all that any caller has written or read so far, because it joins the
      * sessions of all clients. So it must be linearizable too, although any replica may answer it.
      */
+    @SuppressWarnings("ReferenceEquality")
     public ReadOptions sessionRead() {
         for (RingKvClient other : all) {
             if (other != client) {

@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
  * Gives a log a write buffer of which only the pages in use are resident. The buffer must hold the largest entry, and
  * {@code allocateDirect} touches all of it (Ratis: constructor of {@code SegmentedRaftLogWorker}).
  *
- * <p>Java 17 has no anonymous mappings, so each buffer is a private mapping of one deleted temporary file. Writes to
- * such a mapping never reach the file. The file has no holes, because touching one on a full tmpfs would raise SIGBUS.
+ * <p>Java has no API for anonymous mappings, so each buffer is a private mapping of one deleted temporary file. Writes
+ * to such a mapping never reach the file. The file has no holes, because touching one on a full tmpfs would raise
+ * SIGBUS.
  */
 final class LazyWriteBuffer {
     private static final Logger LOG = LoggerFactory.getLogger(LazyWriteBuffer.class);

@@ -53,6 +53,7 @@ public final class CounterChecker implements Checker {
                         List.of());
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void checkCounter(String key, List<Operation> operations) {
         List<Operation> additions = operations.stream()
                 .filter(operation -> operation.function() == Function.COUNT && operation.mayHaveHappened())
@@ -175,6 +176,7 @@ public final class CounterChecker implements Checker {
     }
 
     /** The returned sum; a counter that does not exist is 0. Null if the result is not a number. */
+    @SuppressWarnings("ReferenceEquality")
     private static @Nullable Long sum(Operation operation) {
         if (operation.output() == Datum.nothing()) {
             return operation.function() == Function.TOTAL ? 0L : null;

@@ -84,6 +84,7 @@ final class DependencyGraph {
     }
 
     /** Sorts topologically. Each node that remains has a predecessor that remains, so walking back finds a cycle. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     private List<Integer> anyCycle() {
         int[] waitsFor = new int[outgoing.size()];
         outgoing.forEach(edges -> edges.forEach(edge -> waitsFor[edge.to()]++));

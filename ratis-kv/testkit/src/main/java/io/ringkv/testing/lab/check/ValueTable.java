@@ -18,6 +18,7 @@ final class ValueTable {
     private final List<String> texts = new ArrayList<>();
 
     /** The state of a register with this value; nothing is an absent key. */
+    @SuppressWarnings("ReferenceEquality")
     long state(Datum value) {
         String text = value.text();
         if (text == null) {

@@ -43,6 +43,7 @@ public final class WatchChecker implements Checker {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public CheckResult check(History history) {
         List<Operation> operations = history.operations().stream()
                 .filter(operation -> operation.function().subject() == Subject.WATCH)
@@ -85,6 +86,7 @@ public final class WatchChecker implements Checker {
         return keys.computeIfAbsent(name, unused -> new Key());
     }
 
+    @SuppressWarnings("ReferenceEquality")
     private void addWrite(Operation write) {
         Key key = key(write.key());
         boolean isPut = write.input() != Datum.nothing();

@@ -23,6 +23,7 @@ final class EdnHistory implements HistorySource {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public @Nullable RawEvent next() throws IOException {
         Object form = vector ? edn.nextOfVector() : edn.next();
         if (form == EdnReader.END) {

@@ -113,6 +113,7 @@ public record Operation(
 
     /** Returns a human-readable line such as {@code process 3: cas a [1, 2] -> ok}. */
     @Override
+    @SuppressWarnings("ReferenceEquality")
     public String toString() {
         String result = outcome == Outcome.INFO
                 ? "unknown"

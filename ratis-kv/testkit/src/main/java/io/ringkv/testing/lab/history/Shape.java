@@ -9,6 +9,7 @@ final class Shape {
      *
      * @throws IllegalArgumentException if that is not what the function takes
      */
+    @SuppressWarnings("ReferenceEquality")
     static void checkInput(Function function, Datum input) {
         switch (function) {
             case OPEN_ACCOUNTS -> require(areNumbers(input), function, input, "a list of balances");
@@ -55,6 +56,7 @@ final class Shape {
      *
      * @throws IllegalArgumentException if that is not what the function gives
      */
+    @SuppressWarnings("ReferenceEquality")
     static void checkOutput(Function function, Datum output) {
         switch (function) {
             case BALANCES -> require(areNumbers(output), function, output, "a list of balances");

@@ -121,6 +121,7 @@ final class RegisterSearchTest {
     }
 
     /** Lets a read answer a value that was written and overwritten, both for certain, before it began. */
+    @SuppressWarnings("MixedMutabilityReturnType")
     private static List<Operation> withStaleRead(History history, SplittableRandom random) {
         List<Operation> operations = new ArrayList<>(history.operations());
         int start = operations.size() / 2 + random.nextInt(operations.size() / 4);
