@@ -158,9 +158,7 @@ public final class FrameReader {
         }
     }
 
-    /**
-     * Skips a field by parsing it, because protobuf accepts some varints when parsing that it rejects when skipping.
-     */
+    /** Skips a field by parsing it, as protobuf's generated code does, so that both accept the same frames. */
     private void skip(int tag) throws IOException {
         if (!UnknownFieldSet.newBuilder().mergeFieldFrom(tag, in)) {
             throw new InvalidProtocolBufferException("has an end-group tag without a matching start");

@@ -69,10 +69,11 @@ class FrameReaderTest {
 
     /** Found by the test above: an unknown field whose number does not end where it must. */
     @Test
-    void takesNumbersThatProtobufTakes() throws Exception {
+    void refusesNumbersThatProtobufRefuses() {
         byte[] bytes = HexFormat.of().parseHex("708dfece9cf5aacd85f0c1");
 
-        assertSame(ClientFrame.parseFrom(bytes), FrameReader.stream(bytes), 0);
+        assertThatThrownBy(() -> ClientFrame.parseFrom(bytes)).isInstanceOf(InvalidProtocolBufferException.class);
+        assertThatThrownBy(() -> FrameReader.stream(bytes)).isInstanceOf(MalformedFrameException.class);
     }
 
     @Test
