@@ -3,6 +3,7 @@ package io.ringkv.app;
 import io.ringkv.cli.command.ConnectionOptions;
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.RingKvTask;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.node.RunningProcess;
 import io.ringkv.process.config.Config;
@@ -155,7 +156,8 @@ public abstract class ProcessCommand extends RingKvTask {
     private static void closeFailed(RunningProcess process, ErrorCode cause) {
         CompletableFuture<Void> end = CompletableFuture.runAsync(
                 () -> Runtime.getRuntime().halt(cause.exitCode().value()),
-                CompletableFuture.delayedExecutor(CLOSE_SECONDS_AFTER_FAILURE, TimeUnit.SECONDS));
+                CompletableFuture.delayedExecutor(
+                        CLOSE_SECONDS_AFTER_FAILURE, TimeUnit.SECONDS, Threads.perTask("halt")));
         if (cause == ErrorCode.DISK_FAILED) {
             // A leader without a log can neither commit nor transfer its leadership, and while it tries, its heartbeats
             // prevent an election. So the JVM exits without closing, and the next start recovers as after a crash.

@@ -3,6 +3,7 @@ package io.ringkv.app;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.SourceTree;
+import io.ringkv.common.concurrent.Threads;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +22,7 @@ final class StalledLogReaderIT {
     void aStalledReaderDoesNotBlockLogging() throws Exception {
         Process process = talker(10_000);
         try (var said = process.inputReader()) {
-            assertThat(CompletableFuture.supplyAsync(() -> said.lines().findFirst())
+            assertThat(CompletableFuture.supplyAsync(() -> said.lines().findFirst(), Threads.perTask("test-task"))
                             .get(60, TimeUnit.SECONDS))
                     .contains(GOES_ON);
         } finally {

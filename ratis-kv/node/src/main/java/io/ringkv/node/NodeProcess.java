@@ -1,5 +1,6 @@
 package io.ringkv.node;
 
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.manager.bootstrap.FormationSettings;
@@ -36,7 +37,7 @@ public final class NodeProcess implements RunningProcess {
         this.restore = restore;
         this.server = server;
         this.manager = manager;
-        var unused = manager.failure().thenAcceptAsync(this::managerFailed);
+        var unused = manager.failure().thenAcceptAsync(this::managerFailed, Threads.perTask("manager-failure"));
         if (restore != null) {
             restore.start(server);
         }

@@ -1,5 +1,6 @@
 package io.ringkv.node;
 
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.manager.main.ManagerProcess;
 import io.ringkv.member.StartState;
@@ -26,7 +27,8 @@ public final class RestartingManager implements RunningProcess {
 
     private void follow(ManagerProcess started) {
         CompletableFuture<Void> unusedFailure = started.failure().thenAccept(failure::complete);
-        CompletableFuture<Void> unusedEnd = started.gone().thenRunAsync(this::restart);
+        CompletableFuture<Void> unusedEnd =
+                started.gone().thenRunAsync(this::restart, Threads.perTask("manager-restart"));
     }
 
     private synchronized void restart() {

@@ -1,5 +1,6 @@
 package io.ringkv.raft;
 
+import io.ringkv.common.concurrent.Threads;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -22,7 +23,7 @@ public final class RatisRequests {
      * {@code RaftServerImpl#executeSubmitServerRequestAsync}).
      */
     public static CompletableFuture<Void> outcomeOnOtherThread(Request request) {
-        return outcome(() -> request.send().whenCompleteAsync((reply, failure) -> {}));
+        return outcome(() -> request.send().whenCompleteAsync((reply, failure) -> {}, Threads.perTask("ratis-reply")));
     }
 
     /**

@@ -149,7 +149,7 @@ final class Loads {
             while (!stops.get()) {
                 target.list(data);
             }
-        });
+        }, task -> new Thread(task).start());
         return () -> {
             stops.set(true);
             lists.join();

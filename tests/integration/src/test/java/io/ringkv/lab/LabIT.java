@@ -3,6 +3,7 @@ package io.ringkv.lab;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.app.CommandCall;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.lab.run.FaultInjector;
 import io.ringkv.lab.run.LabRun;
 import io.ringkv.lab.run.LiveCounts;
@@ -287,10 +288,12 @@ final class LabIT {
 
         @Override
         public void start(Recorder recorder) {
-            done = CompletableFuture.runAsync(() -> {
-                cluster.kill("s1");
-                cluster.restart("s1");
-            });
+            done = CompletableFuture.runAsync(
+                    () -> {
+                        cluster.kill("s1");
+                        cluster.restart("s1");
+                    },
+                    Threads.perTask("test-task"));
         }
 
         @Override

@@ -6,6 +6,7 @@ import io.ringkv.cli.CommandRun;
 import io.ringkv.cli.MemoryClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.PutResult;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -240,8 +241,8 @@ final class TransferCommandsTest {
         MemoryClient other = new MemoryClient();
         other.writesLeft = 999;
 
-        CompletableFuture<CommandRun> reading =
-                CompletableFuture.supplyAsync(() -> CommandRun.of(other, "import", pipe.toString()));
+        CompletableFuture<CommandRun> reading = CompletableFuture.supplyAsync(
+                () -> CommandRun.of(other, "import", pipe.toString()), Threads.perTask("test-task"));
         CommandRun exported = CommandRun.of(client, "export", pipe.toString());
 
         assertThat(exported.exitCode()).as(exported.err()).isZero();

@@ -1,5 +1,6 @@
 package io.ringkv.client.wiring;
 
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.time.Duration;
@@ -51,7 +52,7 @@ public final class AccessWindow {
         // On another thread, so that calls that fail at once, as those of a closed client do, do not start each other
         // recursively.
         return turn.completeOnTimeout(false, timeout.toMillis(), TimeUnit.MILLISECONDS)
-                .thenApplyAsync(hasTurn -> hasTurn);
+                .thenApplyAsync(hasTurn -> hasTurn, Threads.perTask("ringkv-access-turn"));
     }
 
     private synchronized void leave() {

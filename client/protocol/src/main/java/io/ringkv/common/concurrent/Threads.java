@@ -1,6 +1,7 @@
 package io.ringkv.common.concurrent;
 
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
@@ -31,6 +32,14 @@ public final class Threads {
         Thread thread = new Thread(task, name);
         thread.setDaemon(true);
         return thread;
+    }
+
+    /**
+     * Starts a daemon thread for each task. For rare tasks that block or must not wait: on two cores, the default
+     * executor of {@code CompletableFuture} has one thread for the whole JVM.
+     */
+    public static Executor perTask(String name) {
+        return task -> daemon(name, task).start();
     }
 
     /** Creates a single-threaded scheduler. */

@@ -5,6 +5,7 @@ import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.lab.sabotage.hook.EntryRule;
@@ -99,7 +100,7 @@ final class WrongCommits {
         @Override
         public CompletableFuture<Reply> call(Reservation reservation, TxnOp txn, Duration timeout) {
             CompletableFuture<Reply> decision = calls.call(reservation, txn, timeout);
-            CompletableFuture.delayedExecutor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+            CompletableFuture.delayedExecutor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS, Threads.perTask("sabotage"))
                     .execute(() -> {
                         if (!decision.isDone()) {
                             txn.getPartsList().forEach(part -> abort(txn, part, timeout));

@@ -2,6 +2,7 @@ package io.ringkv.lab.sabotage;
 
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
@@ -18,7 +19,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * history shows them.
  */
 final class WrongCuts {
-    private static final Executor BETWEEN_SHARDS = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+    private static final Executor BETWEEN_SHARDS =
+            CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Threads.perTask("sabotage"));
 
     private WrongCuts() {}
 

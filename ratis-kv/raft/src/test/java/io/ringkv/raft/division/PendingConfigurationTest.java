@@ -2,6 +2,7 @@ package io.ringkv.raft.division;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import java.nio.file.Path;
@@ -51,10 +52,12 @@ final class PendingConfigurationTest {
         ListMachine machine = new ListMachine(directory, SnapshotSchedule.DEFAULT);
         CountDownLatch busy = new CountDownLatch(1);
         CountDownLatch told = new CountDownLatch(1);
-        CompletableFuture<Object> work = CompletableFuture.supplyAsync(() -> machine.readIfIdle(() -> {
-            busy.countDown();
-            return await(told);
-        }));
+        CompletableFuture<Object> work = CompletableFuture.supplyAsync(
+                () -> machine.readIfIdle(() -> {
+                    busy.countDown();
+                    return await(told);
+                }),
+                Threads.perTask("test-task"));
         assertThat(await(busy)).isTrue();
 
         machine.configurationChanged(new LogPosition(1, 1), new byte[0]);

@@ -8,6 +8,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.division.ListMachine;
 import io.ringkv.raft.division.RaftDivision;
@@ -191,7 +192,7 @@ class LogCacheIT {
                 eviction.signal();
                 return lock.hasQueuedThread(thread);
             });
-            get(CompletableFuture.runAsync(eviction::close));
+            get(CompletableFuture.runAsync(eviction::close, Threads.perTask("test-task")));
         }
 
         assertThat(thread.isAlive()).isFalse();

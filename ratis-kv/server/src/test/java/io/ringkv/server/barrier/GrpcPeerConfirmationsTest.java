@@ -12,6 +12,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.util.MutableHandlerRegistry;
 import io.netty.channel.EventLoop;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.process.rpc.Listener;
@@ -223,7 +224,8 @@ class GrpcPeerConfirmationsTest {
         // Left alone, gRPC would try 10 times in 2 minutes, then once in 2 minutes.
         try (ServerSocket refusing = new ServerSocket(0, 16, InetAddress.getLoopbackAddress())) {
             addresses.put(server(3), at(refusing.getLocalPort()));
-            CompletableFuture<Void> tenTries = CompletableFuture.runAsync(() -> refuse(refusing, 10));
+            CompletableFuture<Void> tenTries =
+                    CompletableFuture.runAsync(() -> refuse(refusing, 10), Threads.perTask("test-task"));
             while (!tenTries.isDone()) {
                 assertFails(ask(server(3), 100));
             }

@@ -6,6 +6,7 @@ import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Credentials;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.TlsOptions;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.manager.main.ManagerProcess;
 import io.ringkv.process.tls.TlsMode;
@@ -170,8 +171,10 @@ public final class EmbeddedCluster implements AutoCloseable {
     /** Starts the members in parallel, because each spends most of its startup time waiting. */
     private void startTogether(Stream<String> names) {
         Map<String, CompletableFuture<Member>> starting = new LinkedHashMap<>();
-        names.forEach(
-                name -> starting.put(name, CompletableFuture.supplyAsync(() -> starter.start(name, managerAddresses))));
+        names.forEach(name -> starting.put(
+                name,
+                CompletableFuture.supplyAsync(
+                        () -> starter.start(name, managerAddresses), Threads.perTask("member-start"))));
         RuntimeException failure = null;
         for (Map.Entry<String, CompletableFuture<Member>> member : starting.entrySet()) {
             try {

@@ -1,5 +1,6 @@
 package io.ringkv.testing.cluster;
 
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerProcess;
@@ -30,7 +31,8 @@ public final class ServerHost implements AutoCloseable {
         this.running = servers.size();
         for (ServerProcess server : servers) {
             // Not on the notifying thread: it belongs to the server and cannot wait for its own termination.
-            CompletableFuture<Void> unused = server.failure().thenAcceptAsync(reason -> end(server, reason));
+            CompletableFuture<Void> unused =
+                    server.failure().thenAcceptAsync(reason -> end(server, reason), Threads.perTask("server-host"));
         }
     }
 
@@ -41,7 +43,8 @@ public final class ServerHost implements AutoCloseable {
      */
     public static ServerHost start(List<ServerConfig> configs) {
         List<CompletableFuture<ServerProcess>> starting = configs.stream()
-                .map(config -> CompletableFuture.supplyAsync(() -> ServerProcess.start(config)))
+                .map(config -> CompletableFuture.supplyAsync(
+                        () -> ServerProcess.start(config), Threads.perTask("server-host")))
                 .toList();
         List<ServerProcess> started = new ArrayList<>();
         RuntimeException refusal = null;
@@ -88,7 +91,8 @@ public final class ServerHost implements AutoCloseable {
 
     private static void together(List<ServerProcess> servers, Consumer<ServerProcess> action) {
         CompletableFuture.allOf(servers.stream()
-                        .map(server -> CompletableFuture.runAsync(() -> action.accept(server)))
+                        .map(server ->
+                                CompletableFuture.runAsync(() -> action.accept(server), Threads.perTask("server-host")))
                         .toArray(CompletableFuture[]::new))
                 .join();
     }

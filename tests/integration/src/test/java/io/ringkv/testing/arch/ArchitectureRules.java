@@ -216,6 +216,13 @@ final class ArchitectureRules {
                         .accessField(System.class, "err")
                         .because("libraries and servers log"));
         add(
+                "asynchronous-work-names-its-executor",
+                noClasses()
+                        .should()
+                        .callCodeUnitWhere(ForbiddenCalls.defaultExecutor())
+                        .because(
+                                "on two cores the default has one thread, so a task that blocks would stop all others"));
+        add(
                 "records-are-values",
                 classes()
                         .that()

@@ -57,6 +57,9 @@ final class ArchitectureTest {
                             .map(method -> "client.ReadsWallClock." + method)
                             .toList()),
             Map.entry("heap-size-only-in-wiring", List.of("client.ReadsHeapSize")),
+            Map.entry(
+                    "asynchronous-work-names-its-executor",
+                    List.of("client.UsesDefaultExecutor.start", "client.UsesDefaultExecutor.later")),
             Map.entry("standard-streams-only-in-commands", List.of("client.PrintsToStandardOutput")),
             Map.entry(
                     "records-are-values",

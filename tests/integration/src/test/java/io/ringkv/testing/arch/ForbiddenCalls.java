@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
@@ -45,6 +46,16 @@ final class ForbiddenCalls {
         return describe(
                 "a clock or unseeded randomness",
                 call -> readsClock(call) || drawsUnseeded(call) || is(call, "java.lang.System.nanoTime"));
+    }
+
+    /** An asynchronous step of a future that is given no executor. */
+    static DescribedPredicate<JavaCall<?>> defaultExecutor() {
+        return describe(
+                "it uses the default executor of CompletableFuture",
+                call -> call.getTargetOwner().isAssignableTo(CompletionStage.class)
+                        && (call.getName().endsWith("Async") || call.getName().equals("delayedExecutor"))
+                        && call.getTarget().getRawParameterTypes().stream()
+                                .noneMatch(type -> type.isEquivalentTo(Executor.class)));
     }
 
     /** Types that reach outside the process or run code at another time. Exceptions of those packages are values. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
@@ -210,7 +211,8 @@ class ChangingVotersIT {
     @Test
     void readsGoOnWhileAVoterIsAdded() throws Exception {
         start(4, UnaryOperator.identity(), new BarrierSettings(8, 5_000, 600_000, 100, 0));
-        CompletableFuture<Void> change = CompletableFuture.runAsync(() -> cluster.changeVoters(a, a, b, c, d));
+        CompletableFuture<Void> change =
+                CompletableFuture.runAsync(() -> cluster.changeVoters(a, a, b, c, d), Threads.perTask("test-task"));
         int reads = 0;
         while (!change.isDone() || reads < READS) {
             assertThat(read().value()).isEqualTo("old");

@@ -1,6 +1,7 @@
 package io.ringkv.testing.barrier;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
@@ -316,7 +317,7 @@ final class ShardServers implements AutoCloseable {
         faults.close();
         // All at once: after a fault Ratis waits up to 3 s for the connections of each server.
         List<CompletableFuture<Void>> closing = servers.stream()
-                .map(server -> CompletableFuture.runAsync(server::close))
+                .map(server -> CompletableFuture.runAsync(server::close, Threads.perTask("test-task")))
                 .toList();
         closing.forEach(CompletableFuture::join);
         background.shutdownNow();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
+import io.ringkv.common.concurrent.Threads;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -55,7 +56,8 @@ final class CounterUnderFaultsIT {
     private static long countWhile(EmbeddedCluster cluster, Runnable faults) throws Exception {
         BlockingRingKvClient client = cluster.client().blocking();
         AtomicBoolean over = new AtomicBoolean();
-        CompletableFuture<Void> faulty = CompletableFuture.runAsync(faults).whenComplete((done, e) -> over.set(true));
+        CompletableFuture<Void> faulty = CompletableFuture.runAsync(faults, Threads.perTask("test-task"))
+                .whenComplete((done, e) -> over.set(true));
         long counted = 0;
         long after = 0;
         while (after < 100) {

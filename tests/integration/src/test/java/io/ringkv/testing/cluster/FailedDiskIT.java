@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.Prerequisites;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
@@ -59,7 +60,7 @@ final class FailedDiskIT {
             long counted = count(client, counter, 0);
             CompletableFuture<RingKvException> failure = cluster.server("s1").failure();
             // A process exits at this point. Until then the server stays the leader, and the increments wait.
-            CompletableFuture<Void> exit = failure.thenRunAsync(() -> cluster.kill("s1"));
+            CompletableFuture<Void> exit = failure.thenRunAsync(() -> cluster.kill("s1"), Threads.perTask("test-task"));
 
             assertThat(run(FAIL)).isTrue();
             long begin = System.nanoTime();

@@ -7,6 +7,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.Await;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.ClusterStatus;
 import java.time.Duration;
@@ -78,7 +79,7 @@ final class ManagerFailoverIT {
 
         Traffic(RingKvClient client) {
             this.client = client;
-            this.end = CompletableFuture.runAsync(this::run);
+            this.end = CompletableFuture.runAsync(this::run, Threads.perTask("test-task"));
         }
 
         private void run() {

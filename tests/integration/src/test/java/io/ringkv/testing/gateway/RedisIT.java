@@ -11,6 +11,7 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.Await;
 import io.ringkv.common.Prerequisites;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -290,17 +291,19 @@ final class RedisIT {
     @Test
     void noReaderSeesAPartOfAnMsetOrDel() {
         String[] keys = IntStream.range(0, 8).mapToObj(i -> "whole" + i).toArray(String[]::new);
-        CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
-            try (Jedis other = connect("s2")) {
-                for (int round = 0; round < 4; round++) {
-                    String value = "v" + round;
-                    other.mset(Stream.of(keys)
-                            .flatMap(key -> Stream.of(key, value))
-                            .toArray(String[]::new));
-                    assertThat(other.del(keys)).isEqualTo(keys.length);
-                }
-            }
-        });
+        CompletableFuture<Void> writer = CompletableFuture.runAsync(
+                () -> {
+                    try (Jedis other = connect("s2")) {
+                        for (int round = 0; round < 4; round++) {
+                            String value = "v" + round;
+                            other.mset(Stream.of(keys)
+                                    .flatMap(key -> Stream.of(key, value))
+                                    .toArray(String[]::new));
+                            assertThat(other.del(keys)).isEqualTo(keys.length);
+                        }
+                    }
+                },
+                Threads.perTask("test-task"));
         do {
             assertThat(jedis.mget(keys).stream().distinct()).hasSize(1);
         } while (!writer.isDone());

@@ -1,6 +1,7 @@
 package io.ringkv.testing.ratis;
 
 import io.ringkv.common.Await;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.testing.ratis.LinkFaults.Fault;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -319,7 +320,7 @@ public final class RatisCluster implements AutoCloseable {
         elections.close();
         // All at once: after a fault Ratis waits up to 3 s for the connections of each server.
         CompletableFuture.allOf(servers.stream()
-                        .map(server -> CompletableFuture.runAsync(server::stop))
+                        .map(server -> CompletableFuture.runAsync(server::stop, Threads.perTask("test-task")))
                         .toArray(CompletableFuture<?>[]::new))
                 .join();
     }
