@@ -281,7 +281,7 @@ final class EtcdTarget implements FeatureTarget {
                 response.getEventsList().forEach(event -> onEvent.run());
             }
 
-            /** Either the watchers were stopped, or the measurement will miss their events. */
+            /* Either the watchers were stopped, or the measurement will miss their events. */
             @Override
             public void onError(Throwable error) {}
 

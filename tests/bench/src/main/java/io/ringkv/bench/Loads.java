@@ -145,11 +145,13 @@ final class Loads {
 
     private Runnable floodLists(EtcdTarget target) {
         AtomicBoolean stops = new AtomicBoolean();
-        CompletableFuture<?> lists = CompletableFuture.runAsync(() -> {
-            while (!stops.get()) {
-                target.list(data);
-            }
-        }, task -> new Thread(task).start());
+        CompletableFuture<?> lists = CompletableFuture.runAsync(
+                () -> {
+                    while (!stops.get()) {
+                        target.list(data);
+                    }
+                },
+                task -> new Thread(task).start());
         return () -> {
             stops.set(true);
             lists.join();

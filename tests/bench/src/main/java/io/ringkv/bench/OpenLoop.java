@@ -48,7 +48,8 @@ final class OpenLoop {
     void begin(String name, double perSecond, boolean withGets) {
         Phase phase = nextPhase(name);
         CompletableFuture<Boolean> end = new CompletableFuture<>();
-        CompletableFuture<?> sender = CompletableFuture.runAsync(() -> atRate(perSecond, withGets, phase, end), task -> new Thread(task).start());
+        CompletableFuture<?> sender = CompletableFuture.runAsync(
+                () -> atRate(perSecond, withGets, phase, end), task -> new Thread(task).start());
         endPhase = () -> {
             end.complete(true);
             sender.join();
