@@ -206,8 +206,8 @@ class_data_exercise() { # prefix of the temporary files
 
 # Unlike an archive written at exit, one made from lists can hold Picocli, whose class files are of an old version.
 class_data_dump() { # archive, class path, lists of classes
-  # Archiving a lambda links the classes that it refers to, and an old class that is linked is left out.
-  awk '$1 == "@lambda-proxy" && ($4 ~ /[)]Lpicocli/ || $7 ~ /^picocli/) || / source: / { next }
+  # Archiving a lambda or a resolved constant (@cp) links the classes that it refers to, and an old class that is linked is left out.
+  awk '$1 == "@cp" || $1 == "@lambda-proxy" && ($4 ~ /[)]Lpicocli/ || $7 ~ /^picocli/) || / source: / { next }
     { sub(/ id: [0-9]+$/, "") } !seen[$0]++' "${@:3}" >"$new.classes" \
     && "${jvm[@]}" -XX:+UseG1GC -cp "$2" -Xshare:dump "-XX:SharedClassListFile=$new.classes" "-XX:SharedArchiveFile=$new" \
     && mv -f "$new" "$1"

@@ -152,14 +152,14 @@ final class DistributionIT {
     void startsFromAnArchiveOfClassesInTheUsersCacheOnceOneWasMade() throws Exception {
         String cache = directory.resolve("cache").toString();
         Finished made =
-                run(Map.of("RINGKV_CLASS_DATA", "make", "XDG_CACHE_HOME", cache), LAUNCHER.toString(), "version");
+                run(Map.of("RINGKV_CLASS_DATA", "archive", "XDG_CACHE_HOME", cache), LAUNCHER.toString(), "version");
         assertThat(made.exitCode()).as(made.err()).isZero();
 
         // With -Xshare:on a JVM that cannot use its archive does not start at all.
         Finished started = run(
                 Map.of(
                         "RINGKV_CLASS_DATA",
-                        "make",
+                        "archive",
                         "XDG_CACHE_HOME",
                         cache,
                         "RINGKV_JAVA_OPTS",
