@@ -20,10 +20,10 @@
     <!-- The rules about dependencies are for what RingKV ships, not for the peers. -->
     <enforcer.skip>true</enforcer.skip>
 
-    <jetcd.version>0.8.5</jetcd.version>
-    <jraft.version>1.3.14</jraft.version>
+    <jetcd.version>0.8.7</jetcd.version>
+    <jraft.version>1.3.15.bugfix</jraft.version>
     <ycsb.version>0.17.0</ycsb.version>
-    <zookeeper.version>3.9.4</zookeeper.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
 
     <!-- The peers need older lines of these than RingKV. Their processes get a class path of their own. -->
     <grpc.version>1.70.0</grpc.version>
