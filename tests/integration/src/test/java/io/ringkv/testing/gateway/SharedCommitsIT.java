@@ -57,7 +57,12 @@ import redis.clients.jedis.Protocol;
         shards = 3,
         settings = {"resp.port=0", "gateway-threads=1"})
 final class SharedCommitsIT {
-    private static final Executor LOOP = Runnable::run;
+    /** Runs one task at a time, as an event loop does. Otherwise a call could join a queue that is being removed. */
+    private static final Executor LOOP = task -> {
+        synchronized (SharedCommitsIT.class) {
+            task.run();
+        }
+    };
 
     private static final Map<String, Credentials> USERS = new HashMap<>();
 
@@ -114,7 +119,9 @@ final class SharedCommitsIT {
                 Step.Reads.VALUE,
                 view -> action.apply(view)
                         .thenApply(result -> Bytes.utf8(result.toString()).toByteArray()));
-        return commits.transact(new SharedCommits.Sender(client, user, rights, LOOP, () -> true), List.of(step), memory)
+        SharedCommits.Sender sender = new SharedCommits.Sender(client, user, rights, LOOP, () -> true);
+        return CompletableFuture.supplyAsync(() -> commits.transact(sender, List.of(step), memory), LOOP)
+                .thenCompose(Function.identity())
                 .handle((replies, failure) -> failure == null
                         ? new String(replies.get(0), StandardCharsets.UTF_8)
                         : Failures.of(failure).code().name());
