@@ -33,7 +33,7 @@ aot_is_accepted() {
     [[ $option =~ ^-(Xlog|verbose|Xm[sn]|XX:(MinHeapSize|\+AlwaysPreTouch)) ]] || deciding+=("$option")
   done
   env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS -u _JAVA_OPTIONS "$JAVA" "${deciding[@]}" -cp "$CLASS_PATH" \
-    -XX:AOTMode=on -XX:+PrintSharedArchiveAndExit -version </dev/null >/dev/null 2>&1
+    -XX:AOTMode=on -version </dev/null >/dev/null 2>&1
 }
 
 # With these options the JVM would ignore the cache, but can still use most of the class data archive.
