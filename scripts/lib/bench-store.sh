@@ -44,7 +44,7 @@ install() {
       "$home" --version | sed -n 's/^etcd Version:/etcd/p'
       ;;
     zookeeper) [[ $libraries =~ /zookeeper-([0-9.]+)\.jar ]] && printf '\nZooKeeper %s\n' "${BASH_REMATCH[1]}" ;;
-    rheakv) [[ $libraries =~ /jraft-rheakv-core-([0-9.]+)\.jar ]] && printf '\nRheaKV %s\n' "${BASH_REMATCH[1]}" ;;
+    rheakv) [[ $libraries =~ /jraft-rheakv-core-([0-9a-z.]+)\.jar ]] && printf '\nRheaKV %s\n' "${BASH_REMATCH[1]}" ;;
   esac
 }
 
