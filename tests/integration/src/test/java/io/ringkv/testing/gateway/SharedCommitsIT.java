@@ -120,8 +120,8 @@ final class SharedCommitsIT {
                 view -> action.apply(view)
                         .thenApply(result -> Bytes.utf8(result.toString()).toByteArray()));
         SharedCommits.Sender sender = new SharedCommits.Sender(client, user, rights, LOOP, () -> true);
-        return CompletableFuture.supplyAsync(() -> commits.transact(sender, List.of(step), memory), LOOP)
-                .thenCompose(Function.identity())
+        return CompletableFuture.completedFuture(sender)
+                .thenComposeAsync(onLoop -> commits.transact(onLoop, List.of(step), memory), LOOP)
                 .handle((replies, failure) -> failure == null
                         ? new String(replies.get(0), StandardCharsets.UTF_8)
                         : Failures.of(failure).code().name());
