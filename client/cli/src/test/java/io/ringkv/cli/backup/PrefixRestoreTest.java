@@ -55,7 +55,7 @@ final class PrefixRestoreTest {
             @Override
             public Manifest manifest() {
                 return new Manifest(
-                        Manifest.FORMAT,
+                        Manifest.COMPRESSED_FORMAT,
                         null,
                         cluster.map().cluster(),
                         2,

@@ -161,7 +161,7 @@ public final class BackupWriter {
             // Until the cluster is upgraded, the previous release must be able to restore a full backup.
             int format = base != null
                             || Feature.COMPRESSED_BACKUPS.isActive(cut.map().activeLevel())
-                    ? Manifest.FORMAT
+                    ? Manifest.COMPRESSED_FORMAT
                     : keyspaces.isEmpty() ? 1 : 2;
             progress.begin("Writing", 0);
             List<Manifest.Shard> files = Waits.inParallel(
@@ -259,7 +259,7 @@ public final class BackupWriter {
                 file.fileBytes,
                 file.digest,
                 file.dataBytes,
-                format == Manifest.FORMAT ? point.shardTimeMillis() : 0);
+                format == Manifest.COMPRESSED_FORMAT ? point.shardTimeMillis() : 0);
     }
 
     private synchronized void keep(Entry entry, SortedSpool leased) {
@@ -272,13 +272,14 @@ public final class BackupWriter {
     }
 
     private Manifest.Leased writeLeased(SortedSpool leased, WritableByteChannel channel) throws IOException {
-        Written file = writeFile(channel, Manifest.FORMAT, (chain, readers) -> Collections.emptyIterator(), records -> {
-            try {
-                leased.forEach((key, entry) -> records.accept(Entry.parseFrom(entry)));
-            } catch (IOException e) {
-                throw BackupFiles.unsortable(disk, e);
-            }
-        });
+        Written file = writeFile(
+                channel, Manifest.COMPRESSED_FORMAT, (chain, readers) -> Collections.emptyIterator(), records -> {
+                    try {
+                        leased.forEach((key, entry) -> records.accept(Entry.parseFrom(entry)));
+                    } catch (IOException e) {
+                        throw BackupFiles.unsortable(disk, e);
+                    }
+                });
         return new Manifest.Leased(file.fileBytes, file.digest, file.dataBytes);
     }
 
@@ -297,7 +298,7 @@ public final class BackupWriter {
             throws IOException {
         Written written = new Written();
         try (DataFile.Readers readers = new DataFile.Readers()) {
-            DataFile.Writer file = new DataFile.Writer(channel, format == Manifest.FORMAT);
+            DataFile.Writer file = new DataFile.Writer(channel, format == Manifest.COMPRESSED_FORMAT);
             Changes.Finder changes = new Changes.Finder(
                     base == null ? Collections.emptyIterator() : inBase.apply(base, readers), file::add);
             source.read(record -> {
@@ -312,7 +313,7 @@ public final class BackupWriter {
             throw Objects.requireNonNull(e.getCause());
         }
         // The earlier formats record only the length of the file.
-        written.dataBytes = format == Manifest.FORMAT ? written.dataBytes : written.fileBytes;
+        written.dataBytes = format == Manifest.COMPRESSED_FORMAT ? written.dataBytes : written.fileBytes;
         return written;
     }
 }

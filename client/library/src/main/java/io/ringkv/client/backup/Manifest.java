@@ -56,8 +56,11 @@ public record Manifest(
     static final String FILE = "manifest";
     private static final String MAGIC = "ringkv-backup ";
 
-    /** Format 2 adds keyspaces, and format 3 compression and bases. */
-    public static final int FORMAT = 3;
+    /**
+     * Adds compression and bases to format 2, which adds keyspaces. The constructor raises it if the content needs
+     * more.
+     */
+    public static final int COMPRESSED_FORMAT = 3;
 
     /** Adds deleted keyspaces and leased keys. Only a backup that has either uses it. */
     static final int LEASED_FORMAT = 4;

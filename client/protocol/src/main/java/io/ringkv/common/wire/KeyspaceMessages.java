@@ -86,7 +86,10 @@ public final class KeyspaceMessages {
                 .build();
     }
 
-    /** Whether the limits have a field that needs {@link Feature#KEYSPACE_TENANTS}. */
+    /**
+     * Whether any limit other than the quota and the history size is set. Callers then require only
+     * {@link Feature#KEYSPACE_TENANTS}, so a limit of a later feature level needs its own check.
+     */
     public static boolean limitsRequests(KeyspaceLimits limits) {
         return !limits.toBuilder()
                 .clearQuotaBytes()

@@ -304,7 +304,7 @@ final class PointReader implements BackupContent {
             }
         }
         return new Manifest(
-                Manifest.FORMAT,
+                Manifest.COMPRESSED_FORMAT,
                 null,
                 archive.cluster(),
                 of.getLevel(),
