@@ -62,6 +62,7 @@ final class KeyspacePromoteCommand extends MirroringCommand {
         PromotionOptions options = new PromotionOptions(
                 aborts,
                 acceptsUsers,
+                context().clock(),
                 stage -> {
                     if (stage == PromotionOptions.Stage.FENCE && said.add(FENCING)) {
                         console.say(FENCING);

@@ -11,12 +11,15 @@ import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.support.ClockRevisions;
+import java.time.InstantSource;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Opens a mirror without its source. The methods block. */
 final class ForcedPromotion {
     private final MirrorTarget target;
+    private final InstantSource wallClock;
     private final int graceMillis;
     private final List<DeletedKeyspace> deletions;
     private final boolean isNamed;
@@ -28,8 +31,14 @@ final class ForcedPromotion {
      * @param deletions those of the name that the target's cluster has recorded
      * @param isNamed whether the admin has named the mirror, without which that of a deleted source stays closed
      */
-    ForcedPromotion(MirrorTarget target, int graceMillis, List<DeletedKeyspace> deletions, boolean isNamed) {
+    ForcedPromotion(
+            MirrorTarget target,
+            InstantSource wallClock,
+            int graceMillis,
+            List<DeletedKeyspace> deletions,
+            boolean isNamed) {
         this.target = target;
+        this.wallClock = wallClock;
         this.graceMillis = graceMillis;
         this.deletions = deletions;
         this.isNamed = isNamed;
@@ -82,6 +91,7 @@ final class ForcedPromotion {
                         .setPromote(MirrorStep.Promotion.newBuilder()
                                 .setForce(true)
                                 .setTag(tag)
+                                .setLeastRevision(ClockRevisions.ofFailover(wallClock.instant()))
                                 .setGraceMillis(graceMillis)));
     }
 

@@ -237,7 +237,12 @@ public final class Switchover {
     /** Opens a mirror without its source. */
     public Outcome force(String name) {
         List<DeletedKeyspace> deletions = deletedOriginals(name).get(name);
-        return new ForcedPromotion(targets.keyspace(name), graceFor(1), deletions, true).run();
+        return forced(name, 1, deletions, true).run();
+    }
+
+    private ForcedPromotion forced(String name, int keyspaces, List<DeletedKeyspace> deletions, boolean isNamed) {
+        return new ForcedPromotion(
+                targets.keyspace(name), options.wallClock(), graceFor(keyspaces), deletions, isNamed);
     }
 
     /** A failover must not fail because no manager answers. */
@@ -277,8 +282,7 @@ public final class Switchover {
                 }
                 names.stream()
                         .map(name -> {
-                            ForcedPromotion promotion = new ForcedPromotion(
-                                    targets.keyspace(name), graceFor(names.size()), deletions.get(name), false);
+                            ForcedPromotion promotion = forced(name, names.size(), deletions.get(name), false);
                             return CompletableFuture.supplyAsync(promotion::run, workers.quick(name));
                         })
                         .toList()

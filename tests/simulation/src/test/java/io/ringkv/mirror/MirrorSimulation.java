@@ -224,7 +224,9 @@ final class MirrorSimulation implements SimulatedProcess.World {
 
     private Switchover switchover(SimulatedProcess process, SimulatedCluster here, boolean aborts) {
         return new Switchover(
-                process.target(here), new PromotionOptions(aborts, false, stage -> {}, warning -> {}), process);
+                process.target(here),
+                new PromotionOptions(aborts, false, () -> Instant.ofEpochMilli(millis), stage -> {}, warning -> {}),
+                process);
     }
 
     private void promote(SimulatedCluster here, SimulatedCluster there, String name, boolean aborts) {

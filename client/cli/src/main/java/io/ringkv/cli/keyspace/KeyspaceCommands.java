@@ -25,6 +25,7 @@ import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.ClockRevisions;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.SavedKeyspaces;
@@ -132,7 +133,8 @@ public final class KeyspaceCommands {
 
         @Option(
                 names = "--lift-fence",
-                description = "Take writes again after a promotion. Only if the successor will never serve.")
+                description =
+                        "Take writes again after a promotion, only if the successor will never serve. Watchers list again.")
         private boolean liftsFence;
 
         @Override
@@ -154,10 +156,15 @@ public final class KeyspaceCommands {
                 keyspace.calls().setLimits(found.getId(), limits.limits()).get();
             }
             if (liftsFence) {
+                // The successor may have issued revisions before it was lost.
+                long least = ClockRevisions.ofFailover(context().clock().instant());
                 for (KeyspaceAlarm alarm : KeyspaceMirrors.fencesAmong(found.getAlarmsList())) {
                     keyspace.calls()
                             .administer(
-                                    found.getId(), KeyspaceAdminOp.newBuilder().setDisarm(alarm))
+                                    found.getId(),
+                                    KeyspaceAdminOp.newBuilder()
+                                            .setDisarm(alarm)
+                                            .setLeastRevision(least))
                             .get();
                 }
             }

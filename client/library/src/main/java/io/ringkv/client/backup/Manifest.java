@@ -16,6 +16,7 @@ import io.ringkv.common.text.TextEncoding;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.SavedKeyspace;
+import io.ringkv.rpc.support.ClockRevisions;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.file.Path;
@@ -80,20 +81,6 @@ public record Manifest(
 
     /** How far the revisions of a restored cluster start above the backup's, so that fencing tokens keep rising. */
     private static final long SKIPPED_REVISIONS = 1L << 40;
-
-    /**
-     * Before any backup was made. A later origin than 1970 keeps revisions short, for clients that hold them in
-     * doubles.
-     */
-    private static final Instant REVISION_ORIGIN = Instant.parse("2025-01-01T00:00:00Z");
-
-    /**
-     * From here on, the restore revision of a keyspace rises slowly. It reaches 10^14, which Lua prints rounded, in the
-     * year 2091.
-     */
-    private static final Instant SLOW_KEYSPACE_REVISIONS = Instant.parse("2027-07-01T00:00:00Z");
-
-    private static final long KEYSPACE_REVISIONS_PER_MILLI = 10;
 
     /** Several times what a forced recovery skips, and so little that 1000 restores fit below 10^14. */
     private static final long SKIPPED_KEYSPACE_REVISIONS = 10_000_000_000L;
@@ -222,17 +209,19 @@ public record Manifest(
      * faster than a shard writes, so it is above all revisions of an earlier restore, whichever backup that was of.
      */
     public long restoreRevision(Instant now) {
-        return revisionAfter(restoreRevision() - SKIPPED_REVISIONS, now, Manifest::shardRevisionAt);
+        return revisionAfter(restoreRevision() - SKIPPED_REVISIONS, now, ClockRevisions::ofShard);
     }
 
     /** The same for a keyspace, whose revisions must also stay short. */
     long restoreRevision(Keyspace keyspace, Instant now) {
-        if (!Feature.SHORT_KEYSPACE_REVISIONS.isActive(level) || keyspace.revision < keyspaceRevisionAt(created)) {
+        if (!Feature.SHORT_KEYSPACE_REVISIONS.isActive(level)
+                || keyspace.revision < ClockRevisions.ofKeyspace(created)) {
             // Release 0.5 may have restored this backup before, and has then skipped as many revisions as for a shard.
-            return revisionAfter(keyspace.revision, now, Manifest::keyspaceRevisionAt);
+            return revisionAfter(keyspace.revision, now, ClockRevisions::ofKeyspace);
         }
-        long sinceBackup = KEYSPACE_REVISIONS_PER_MILLI * Math.max(0, ChronoUnit.MILLIS.between(created, now));
-        return Math.max(keyspaceRevisionAt(now), keyspace.revision + SKIPPED_KEYSPACE_REVISIONS + sinceBackup);
+        long sinceBackup =
+                ClockRevisions.KEYSPACE_REVISIONS_PER_MILLI * Math.max(0, ChronoUnit.MILLIS.between(created, now));
+        return Math.max(ClockRevisions.ofKeyspace(now), keyspace.revision + SKIPPED_KEYSPACE_REVISIONS + sinceBackup);
     }
 
     private long revisionAfter(long saved, Instant now, ToLongFunction<Instant> revisionAt) {
@@ -240,18 +229,6 @@ public record Manifest(
         long sinceBackup = Math.max(0, revisionAt.applyAsLong(now) - byClock);
         // A cluster is ahead of the clock only after a restore with a wrong one, or a recovery soon after a restore.
         return sinceBackup + (saved < byClock ? byClock : saved + SKIPPED_REVISIONS);
-    }
-
-    private static long shardRevisionAt(Instant time) {
-        return SKIPPED_REVISIONS + ChronoUnit.MICROS.between(REVISION_ORIGIN, time);
-    }
-
-    /** At first it is that of a shard, which release 0.5 has also given to keyspaces. */
-    private static long keyspaceRevisionAt(Instant time) {
-        return time.isBefore(SLOW_KEYSPACE_REVISIONS)
-                ? shardRevisionAt(time)
-                : shardRevisionAt(SLOW_KEYSPACE_REVISIONS)
-                        + KEYSPACE_REVISIONS_PER_MILLI * ChronoUnit.MILLIS.between(SLOW_KEYSPACE_REVISIONS, time);
     }
 
     /** A revision above the backup's, for a temporary cluster whose fencing tokens do not matter. */

@@ -47,7 +47,7 @@ public final class LegacyKeyspaceOps {
         } else if (operation.hasRaise()) {
             plain.getRaiseBuilder().clearByTenant();
         } else if (operation.hasDisarm()) {
-            plain.getDisarmBuilder().clearByTenant();
+            plain.clearLeastRevision().getDisarmBuilder().clearByTenant();
         } else if (step.getClaim().hasMirror()) {
             clear(plain.getMirrorBuilder().getClaimBuilder().getMirrorBuilder());
         } else if (step.hasBeat()) {
@@ -59,7 +59,11 @@ public final class LegacyKeyspaceOps {
                 copy.getSourceBuilder().clearLineage();
             }
         } else if (step.hasPromote()) {
-            plain.getMirrorBuilder().getPromoteBuilder().clearTag().clearGraceMillis();
+            plain.getMirrorBuilder()
+                    .getPromoteBuilder()
+                    .clearTag()
+                    .clearGraceMillis()
+                    .clearLeastRevision();
         }
         return plain.build();
     }

@@ -38,11 +38,15 @@ final class Fences {
             return;
         }
         boolean hadRefused = refuseRenewals();
+        int alarms = description.getAlarmsCount();
         KeyspaceAlarm alarm = liftedBy(operation.getDisarm());
         new KeyspaceLifecycle(keyspace)
                 .apply(operation.toBuilder().setDisarm(alarm).build());
         if (alarm.getCorrupt() && !alarm.getByTenant()) {
             dropUnsealed(alarm.getMember());
+        }
+        if (operation.getLeastRevision() != 0 && description.getAlarmsCount() < alarms && !description.hasMirror()) {
+            MirrorRole.skipUnseenRevisions(description, operation.getLeastRevision());
         }
         if (hadRefused && !refuseRenewals()) {
             new KeyspaceLeases(keyspace).prolongAll(0);

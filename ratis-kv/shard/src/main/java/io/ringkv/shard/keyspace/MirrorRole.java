@@ -224,15 +224,20 @@ final class MirrorRole {
                 .setFormerMirror(
                         mirror.toBuilder().clearCopy().setLastRevision(last).setForced(promotion.getForce()));
         if (promotion.getForce()) {
-            long revision = Math.max(last + FORCED_GAP, mirror.getRestoreRevision());
-            description
-                    .setRevision(revision)
-                    .setCompacted(revision)
-                    .setFloor(revision - 1)
-                    .clearPins();
+            skipUnseenRevisions(description, Math.max(mirror.getRestoreRevision(), promotion.getLeastRevision()));
         }
         // The mirror has seen no renewals, so each lease gets its whole TTL, as after an election in etcd.
         new KeyspaceLeases(keyspace).prolongAll(Integer.toUnsignedLong(promotion.getGraceMillis()));
+    }
+
+    /** Moves the keyspace above the revisions that its other side may have issued, so that all watchers list again. */
+    static void skipUnseenRevisions(KeyspaceRecord.Builder description, long least) {
+        long revision = Math.max(description.getRevision() + FORCED_GAP, least);
+        description
+                .setRevision(revision)
+                .setCompacted(revision)
+                .setFloor(revision - 1)
+                .clearPins();
     }
 
     /**

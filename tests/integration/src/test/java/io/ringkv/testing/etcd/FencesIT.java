@@ -35,6 +35,8 @@ import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.compat.PortRequests;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -47,6 +49,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -120,7 +123,7 @@ final class FencesIT {
     private Switchover switchover(Consumer<Stage> stages) {
         return new Switchover(
                 RunningMirror.targetsIn(standby),
-                new PromotionOptions(false, false, stages, warning -> {}),
+                new PromotionOptions(false, false, InstantSource.system(), stages, warning -> {}),
                 workersOf(standby));
     }
 
@@ -261,6 +264,39 @@ final class FencesIT {
             move(primary, standby, "shop");
             assertThat(healthOf(port, token)).containsExactly(200);
             assertThat(healthOf(port, "")).containsExactly(503);
+        }
+    }
+
+    @Test
+    void aLiftedFenceSkipsTheRevisionsOfTheLostSuccessor() throws Exception {
+        move(primary, standby);
+        long seen = put(standby, "lost");
+
+        command(primary, 0, "keyspace set shop --lift-fence");
+
+        assertThatAWatcherListsAgain(primary, seen);
+    }
+
+    @Test
+    void aForcedPromotionSkipsTheRevisionsOfASourceThatWasRestored(@TempDir Path backup) throws Exception {
+        command(primary, 0, "backup create " + backup);
+        command(standby, 0, "keyspace mirror shop --once" + fromPrimary);
+        command(primary, 0, "keyspace delete shop --yes --keep-users");
+        command(primary, 0, "keyspace restore shop --from " + backup);
+        long seen = put(primary, "lost");
+
+        command(standby, 0, "keyspace promote shop --force");
+
+        assertThatAWatcherListsAgain(standby, seen);
+    }
+
+    private static void assertThatAWatcherListsAgain(EmbeddedCluster cluster, long seen) throws Exception {
+        assertThat(put(cluster, "next")).isGreaterThan(seen + 1);
+        try (PortClient port = portOf(cluster)) {
+            assertThat(port.watch("key: 'next' start_revision: " + (seen + 1))
+                            .read()
+                            .getCompactRevision())
+                    .isGreaterThan(seen + 1);
         }
     }
 

@@ -26,6 +26,7 @@ import io.ringkv.mirror.etcd.MemberProcesses;
 import io.ringkv.mirror.plan.Outcome;
 import io.ringkv.process.tls.CertificateAuthority;
 import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.support.ClockRevisions;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.compat.PortRequests;
@@ -37,6 +38,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -231,7 +233,7 @@ final class MirrorIT {
     private Switchover switchover(Consumer<Stage> stages) {
         return new Switchover(
                 RunningMirror.targetsIn(cluster),
-                new PromotionOptions(false, false, stages, warning -> {}),
+                new PromotionOptions(false, false, InstantSource.system(), stages, warning -> {}),
                 new ShardWorkers(List.of(Shards.of(cluster.client())), PortClient.WAIT));
     }
 
@@ -487,10 +489,11 @@ final class MirrorIT {
                 assertThat(command(cluster, 4, "keyspace mirror again --from-etcd " + EtcdctlIT.address(cluster, "s1")))
                         .contains("a mirror of another source");
             }
+            long before = ClockRevisions.ofKeyspace(Instant.now());
             assertThat(command(cluster, 0, "keyspace promote again --force")).contains("had reached revision 6");
-            assertThat(target.watch("key: 'b' start_revision: 7").read().getCompactRevision())
-                    .isEqualTo(1_000_000_006);
-            assertThat(target.put("b", "2")).isEqualTo(1_000_000_007);
+            long compacted = target.watch("key: 'b' start_revision: 7").read().getCompactRevision();
+            assertThat(compacted).isBetween(before, ClockRevisions.ofKeyspace(Instant.now()));
+            assertThat(target.put("b", "2")).isEqualTo(compacted + 1);
         }
     }
 

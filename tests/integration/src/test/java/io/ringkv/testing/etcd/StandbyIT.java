@@ -151,7 +151,7 @@ final class StandbyIT {
     private Switchover switchover(Consumer<Stage> stages) {
         return new Switchover(
                 RunningMirror.targetsIn(standby),
-                new PromotionOptions(false, false, stages, warning -> {}),
+                new PromotionOptions(false, false, InstantSource.system(), stages, warning -> {}),
                 workersOf(standby));
     }
 

@@ -65,6 +65,8 @@ final class KeyspaceBodies {
         require(create.getOriginsCount() <= Lineages.ORIGINS_MAX, "origin");
         require(!admin.hasFence() || KeyspaceMirrors.tagOf(admin.getFence().getMember()) != 0, "fence");
         require(isWithin(create.getMirror().getRestoreRevision(), 0, REVISION_MAX), "revision");
+        require(isWithin(admin.getMirror().getPromote().getLeastRevision(), 0, REVISION_MAX), "revision");
+        require(isWithin(admin.getLeastRevision(), 0, admin.hasDisarm() ? REVISION_MAX : 0), "revision");
         KeyspaceChecks.check(admin.getLoad(), KeyspaceMessages.MAX_REQUEST_BYTES);
         admin.getLoad().getDeletedKeysList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
     }
