@@ -2,15 +2,20 @@ package io.ringkv.cli.admin;
 
 import io.ringkv.cli.admin.ChangeWaiter.Progress;
 import io.ringkv.cli.command.Console;
+import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.PlanQuestion;
+import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.UpgradeCluster;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 
 /** Implements {@code ringkv cluster upgrade}. */
@@ -40,15 +45,40 @@ public final class ClusterUpgradeCommand extends LongChangeCommand {
     }
 
     @Override
+    protected int run(RingKvClient client, Console console) throws Exception {
+        refuseOlderLeader(
+                new ClusterView(client.blocking().status(ReadOptions.defaults().withTimeout(acceptanceTimeout()))));
+        return super.run(client, console);
+    }
+
+    /** A leader knows only the levels of its own release, so an older one would report that there is nothing to do. */
+    private static void refuseOlderLeader(ClusterView cluster) {
+        int newest = IntStream.concat(
+                        cluster.servers().stream().mapToInt(ServerStatus::getLevelHighest),
+                        cluster.managers().stream().mapToInt(ManagerStatus::getLevelHighest))
+                .max()
+                .orElse(0);
+        for (ManagerStatus manager : cluster.managers()) {
+            if (manager.getLeader() && manager.getLevelHighest() != 0 && manager.getLevelHighest() < newest) {
+                throw olderLeader("the leading manager, " + manager.getManager().getLabel() + ",");
+            }
+        }
+    }
+
+    private static RingKvException olderLeader(String leader) {
+        return RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                .sentence("The cluster cannot be upgraded: " + leader + " runs an older release")
+                .advice("Start all servers and managers with the new release, and try again.")
+                .build();
+    }
+
+    @Override
     int execute(RingKvClient client, Console console) throws Exception {
         try {
             return super.execute(client, console);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RingKvException cause && cause.code() == ErrorCode.OPERATION_UNSUPPORTED) {
-                throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                        .sentence("The cluster cannot be upgraded: the leading manager runs an older release")
-                        .advice("Start all servers and managers with the new release, and try again.")
-                        .build();
+                throw olderLeader("the leading manager");
             }
             throw e;
         }

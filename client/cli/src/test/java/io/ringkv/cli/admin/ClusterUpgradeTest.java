@@ -9,6 +9,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.ClusterStatus;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * What {@code cluster upgrade}, {@code status} and {@code doctor} say about feature levels and the managers' states.
@@ -40,6 +42,20 @@ final class ClusterUpgradeTest {
         assertThat(refused.exitCode()).isEqualTo(10);
         assertThat(refused.err()).contains("the leading manager runs an older release");
         assertThat(run("status").out()).contains("Features  level 1\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--plan", "--wait"})
+    void refusesWhileTheLeaderIsOlderThanAnotherProcess(String option) {
+        ClusterStatus.Builder status = at(2, 2);
+        status.getServersBuilder(0).setLevelHighest(3);
+        client.status = status.build();
+
+        CommandRun refused = run("cluster", "upgrade", option);
+
+        assertThat(refused.exitCode()).isEqualTo(10);
+        assertThat(refused.err()).contains("the leading manager, m1, runs an older release");
+        assertThat(client.changes).isEmpty();
     }
 
     @Test
