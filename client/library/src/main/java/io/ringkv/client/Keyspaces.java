@@ -214,8 +214,7 @@ public final class Keyspaces {
                 .thenCompose(done -> hasLeftovers
                         ? lives(calls).end(found, Users.DELETE_AGAIN).thenRun(() -> {})
                         : CompletableFuture.allOf())
-                .thenCompose(done -> changeUsers(
-                        AccessChange.newBuilder().setName(calls.name()).setSetRoot(hash)))
+                .thenCompose(done -> sendRoot(calls.name(), hash))
                 .thenCompose(done -> found.getState() == State.OPEN
                         ? KeyspaceMirrors.confirmUsers(calls.describe())
                         : CompletableFuture.allOf()));
@@ -234,9 +233,12 @@ public final class Keyspaces {
         return new KeyspaceLives(client.admin(), calls);
     }
 
-    private CompletableFuture<?> changeUsers(AccessChange.Builder change) {
-        return client.admin()
-                .change(ChangeRequest.newBuilder().setChangeAccess(change).build(), TIMEOUT);
+    private CompletableFuture<?> sendRoot(String name, PasswordHash hash) {
+        ChangeRequest request = ChangeRequest.newBuilder()
+                .setChangeAccess(AccessChange.newBuilder().setName(name).setSetRoot(hash))
+                .setHasEndedFormer(true)
+                .build();
+        return client.admin().change(request, TIMEOUT);
     }
 
     private CompletableFuture<List<KeyspaceInfo>> list(int attempts) {

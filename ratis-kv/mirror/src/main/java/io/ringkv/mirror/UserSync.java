@@ -289,7 +289,7 @@ final class UserSync {
         forget();
         requireChecked(sidesAfter(head));
         List<Long> ids = Stream.concat(
-                        Stream.of(target.random.nextLong(1, Long.MAX_VALUE)), NameHistory.idsOf(keyspace).stream())
+                        Stream.of(target.random.nextLong(1, Long.MAX_VALUE)), KeyspaceLives.idsOf(keyspace).stream())
                 .toList();
         Runnable install =
                 tickets.guard(check, ticket -> target.users.prepareSuccession(target.name(), wanted, ids, ticket));

@@ -40,6 +40,7 @@ import io.ringkv.manager.service.AccessDistribution;
 import io.ringkv.manager.service.AdminService;
 import io.ringkv.manager.service.ClusterService;
 import io.ringkv.manager.service.CoordinationService;
+import io.ringkv.manager.service.LegacyKeyspaceDeletions;
 import io.ringkv.manager.service.ManagerService;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
@@ -119,6 +120,10 @@ public final class ManagerProcess implements AutoCloseable {
     private final ScheduledExecutorService controlThread;
     private final ManagerAddressBook book = new ManagerAddressBook();
     private final Gateway gateway;
+
+    /** For requests, which may arrive before the constructor has ended. */
+    private final CompletableFuture<Gateway> gatewayOpened = new CompletableFuture<>();
+
     private final ProcessRuntime<ManagerIdentity> runtime;
     private final boolean hasMoved;
     private final @Nullable Node node;
@@ -192,6 +197,7 @@ public final class ManagerProcess implements AutoCloseable {
         membership.resume();
         serveClients.run();
         this.gateway = node == null ? openGateway() : node.host().gateway();
+        gatewayOpened.complete(gateway);
         if (node == null) {
             gateway.heldPorts().open();
         }
@@ -325,7 +331,12 @@ public final class ManagerProcess implements AutoCloseable {
         ClusterService cluster =
                 closing.add(new ClusterService(control, members, maps, this::identity, loops.next(), channels));
         KnownAddresses addresses = KnownAddresses.read(directory.path());
-        AccessDistribution rules = new AccessDistribution(control, raft::state, accessDeltas, wallClock);
+        AccessDistribution rules = new AccessDistribution(
+                control,
+                raft::state,
+                accessDeltas,
+                new LegacyKeyspaceDeletions(() -> gatewayOpened.thenApply(Gateway::client)),
+                wallClock);
         peer.serve(new CoordinationService(
                         control, members, new JoinPreparation(membership, addresses::write, worker), rules)
                 .bindService());

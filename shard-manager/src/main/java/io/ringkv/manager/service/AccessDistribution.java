@@ -49,6 +49,7 @@ public final class AccessDistribution {
     private final ManagerControl control;
     private final Supplier<ClusterState> state;
     private final AccessDeltas deltas;
+    private final LegacyKeyspaceDeletions legacyDeletions;
     private final InstantSource wallClock;
     private final Map<Long, Long> versionsByServer = new ConcurrentHashMap<>();
     private final Set<Waiter> waiting = ConcurrentHashMap.newKeySet();
@@ -57,7 +58,12 @@ public final class AccessDistribution {
     private record Waiter(long version, CompletableFuture<Boolean> stored) {}
 
     public AccessDistribution(
-            ManagerControl control, Supplier<ClusterState> state, AccessDeltas deltas, InstantSource wallClock) {
+            ManagerControl control,
+            Supplier<ClusterState> state,
+            AccessDeltas deltas,
+            LegacyKeyspaceDeletions legacyDeletions,
+            InstantSource wallClock) {
+        this.legacyDeletions = legacyDeletions;
         this.wallClock = wallClock;
         this.deltas = deltas;
         this.control = control;
@@ -124,12 +130,23 @@ public final class AccessDistribution {
         // No server enforces a ticket.
         long afterMillis = change.hasSetTicket() ? 0 : AFTER_MILLIS;
         return awaitServers(waitsBefore ? BEFORE_MILLIS : 0)
-                .thenCompose(before -> control.change(request, present -> command(change, atArrival, present)))
+                .thenCompose(
+                        before -> legacyDeletions.changesOf(request, state.get().activeLevel()))
+                .thenCompose(changes -> inOrder(request, changes, atArrival))
                 .thenApply(reply -> reply.toBuilder()
                         .setAccessVersion(state.get().access().version())
                         .build())
                 .thenCompose(
                         reply -> awaitServers(afterMillis).thenApply(after -> withNotices(reply, change, isEncrypted)));
+    }
+
+    /** Completes with the reply to the last change. */
+    private CompletionStage<ChangeReply> inOrder(ChangeRequest request, List<AccessChange> changes, Policy atArrival) {
+        CompletionStage<ChangeReply> last = CompletableFuture.completedFuture(ChangeReply.getDefaultInstance());
+        for (AccessChange each : changes) {
+            last = last.thenCompose(earlier -> control.change(request, present -> command(each, atArrival, present)));
+        }
+        return last;
     }
 
     private ChangeAccess command(AccessChange change, Policy atArrival, ClusterState present) {
@@ -158,7 +175,7 @@ public final class AccessDistribution {
         return command;
     }
 
-    /** Gives the deletion of a keyspace its time. That of a client before 0.7 does not say which life it ends. */
+    /** Gives the deletion of a keyspace its time, and the id 0 if {@link LegacyKeyspaceDeletions} has found none. */
     private AccessChange dated(AccessChange change, ClusterState present) {
         AccessChange.Builder dated = change.toBuilder();
         if (change.hasDeleteKeyspace() && Feature.KEYSPACE_LIVES.isActive(present.activeLevel())) {

@@ -10,6 +10,7 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.common.Feature;
@@ -31,6 +32,7 @@ import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.SavedKeyspaces;
 import io.ringkv.support.restore.UserCopy;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -301,8 +303,13 @@ public final class KeyspaceCommands {
         private final List<String> warnings = new ArrayList<>();
 
         /** A restore under a free name needs no manager, so without one it goes ahead with a warning. */
-        private void refuseUsersOfLaterOwner(List<Long> ids) throws InterruptedException {
+        private void refuseUsersOfLaterOwner(KeyspaceCopy keyspace, List<Long> savedIds, Instant created)
+                throws InterruptedException {
+            List<Long> ids = savedIds;
             try {
+                if (savedIds.isEmpty()) {
+                    ids = lives().idsEndedSince(created).get();
+                }
                 if (!ids.isEmpty() && lives().keepsLaterOwner(ids).get()) {
                     throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
                             .sentence("The name " + name + " has been used again since the backup, and the users that"
@@ -314,6 +321,13 @@ public final class KeyspaceCommands {
             } catch (ExecutionException e) {
                 warnings.add("It could not be checked whether the name has had another owner since the backup. "
                         + Futures.cause(e).getMessage());
+            }
+            if (savedIds.isEmpty()) {
+                // What an interrupted restore of such a backup has left is not open, and has none of these ids.
+                KeyspaceRecord present = Waits.result(keyspace.calls().describe());
+                if (present.getState() == KeyspaceRecord.State.OPEN) {
+                    Waits.result(lives().requireSameOwner(present, ids));
+                }
             }
         }
 
@@ -384,8 +398,8 @@ public final class KeyspaceCommands {
                 List<Long> ids =
                         wanted.equals(name) ? KeyspaceLives.idsOf(file.saved().getLineage()) : List.of();
                 Runnable installUsers = usersOf(UserCopy.Source.of(users), ids);
-                if (!replacesUsers() && !isSameOwner) {
-                    refuseUsersOfLaterOwner(ids);
+                if (wanted.equals(name) && !replacesUsers() && !isSameOwner) {
+                    refuseUsersOfLaterOwner(keyspace, ids, backup.manifest().created());
                 }
                 KeyspaceRecord restored =
                         keyspace.restore(backup, file, Shards.of(client()).map(), 0, installUsers, missing::add);

@@ -16,12 +16,14 @@ import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.KeyspaceLineage.Origin;
+import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Lineages;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -49,11 +51,19 @@ public final class KeyspaceLives {
 
     /** The id of a keyspace, and then those of the keyspaces that it continues. Empty if the name was never used. */
     public static List<Long> idsOf(KeyspaceRecord life) {
-        return life.getId() == 0
-                ? List.of()
-                : Stream.concat(Stream.of(life.getId()), idsOf(Lineages.ofState(life)).stream())
-                        .distinct()
-                        .toList();
+        if (life.getId() == 0) {
+            return List.of();
+        }
+        // Below feature level 7, a mirror has recorded the id of a RingKV source without a lineage.
+        KeyspaceMirror.Source source = KeyspaceMirrors.sourceOf(life);
+        boolean isKeyspace = !source.getName().isEmpty() && source.getHistory() != 0;
+        return Stream.of(
+                        List.of(life.getId()),
+                        idsOf(Lineages.ofState(life)),
+                        isKeyspace ? List.of(source.getHistory()) : List.<Long>of())
+                .flatMap(List::stream)
+                .distinct()
+                .toList();
     }
 
     /**
@@ -93,11 +103,16 @@ public final class KeyspaceLives {
     }
 
     private CompletableFuture<ChangeReply> recordEnd(KeyspaceRecord life, KeyspaceEnd.Users users) {
-        return change(AccessChange.newBuilder()
-                .setEndKeyspace(KeyspaceEnd.newBuilder()
-                        .addAllIds(idsOf(life))
-                        .setUsers(users)
-                        .setWasMirror(life.hasMirror() || KeyspaceMirrors.isFenced(life))));
+        return change(AccessChange.newBuilder().setEndKeyspace(endOf(life, users)));
+    }
+
+    /** What the managers record of a keyspace that has ended. */
+    public static KeyspaceEnd endOf(KeyspaceRecord life, KeyspaceEnd.Users users) {
+        return KeyspaceEnd.newBuilder()
+                .addAllIds(idsOf(life))
+                .setUsers(users)
+                .setWasMirror(life.hasMirror() || KeyspaceMirrors.isFenced(life))
+                .build();
     }
 
     /** Ends the access to an empty or deleted keyspace whose place a load has taken. The load must still be closed. */
@@ -278,6 +293,23 @@ public final class KeyspaceLives {
             }
         }
         return false;
+    }
+
+    /**
+     * The ids that the keyspace in a backup of this time may have had, if the backup records none: those of the
+     * keyspaces whose access has ended since. They are a reason to refuse a restore, but give no access back.
+     */
+    public CompletableFuture<List<Long>> idsEndedSince(Instant backup) {
+        return areRecorded()
+                ? deleted().thenApply(lives -> idsEndedSince(lives, backup))
+                : CompletableFuture.completedFuture(List.of());
+    }
+
+    static List<Long> idsEndedSince(List<DeletedKeyspace> lives, Instant backup) {
+        return lives.stream()
+                .filter(life -> life.getWallMillis() >= backup.toEpochMilli() && !life.getAccepted())
+                .flatMap(life -> life.getIdsList().stream().limit(1))
+                .toList();
     }
 
     /**

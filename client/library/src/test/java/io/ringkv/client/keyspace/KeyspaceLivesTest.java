@@ -3,6 +3,8 @@ package io.ringkv.client.keyspace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.rpc.DeletedKeyspace;
+import io.ringkv.rpc.KeyspaceRecord;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,5 +67,26 @@ final class KeyspaceLivesTest {
     })
     void keptUsersAreALaterOwnersOnlyIfTheRestoredKeyspaceHasLostItsAccess(String present, boolean expected) {
         assertThat(KeyspaceLives.keepsLaterOwner(lives(present), RESTORED)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5 6ak, true", "5ak 6ak, false", "1 5ak, false", "5 6, false", "1 5 6ak 7ak, true"})
+    void withoutIdsKeptUsersAreALaterOwnersIfAnyAccessHasEndedSinceTheBackup(String present, boolean expected) {
+        List<Long> ids = KeyspaceLives.idsEndedSince(lives(present), Instant.ofEpochMilli(3));
+
+        assertThat(KeyspaceLives.keepsLaterOwner(lives(present), ids)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"shop, true", "'', false"})
+    void aSuccessorOfLevel6HasTheIdOfItsSourceUnlessThatIsAnEtcd(String sourceName, boolean expected) {
+        KeyspaceRecord.Builder successor = KeyspaceRecord.newBuilder().setId(5);
+        successor
+                .getFormerMirrorBuilder()
+                .getSourceBuilder()
+                .setName(sourceName)
+                .setHistory(4);
+
+        assertThat(KeyspaceLives.idsOf(successor.build())).isEqualTo(expected ? List.of(5L, 4L) : List.of(5L));
     }
 }

@@ -10,7 +10,6 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * What the deletions that both clusters have recorded say about the owners of the two sides.
@@ -21,20 +20,6 @@ import java.util.stream.Stream;
 public record NameHistory(Sides sides, AccessRules rules, List<DeletedKeyspace> sourceLives) {
     public NameHistory {
         sourceLives = List.copyOf(sourceLives);
-    }
-
-    /**
-     * The {@linkplain KeyspaceLives#idsOf ids} of a keyspace, with that of a RingKV source which it has recorded below
-     * feature level 7, and so without a lineage.
-     */
-    public static List<Long> idsOf(KeyspaceRecord keyspace) {
-        KeyspaceMirror.Source recorded = KeyspaceMirrors.sourceOf(keyspace);
-        boolean isKeyspace = !recorded.getName().isEmpty() && recorded.getHistory() != 0;
-        return Stream.concat(
-                        KeyspaceLives.idsOf(keyspace).stream(),
-                        isKeyspace ? Stream.of(recorded.getHistory()) : Stream.empty())
-                .distinct()
-                .toList();
     }
 
     /**
@@ -72,7 +57,7 @@ public record NameHistory(Sides sides, AccessRules rules, List<DeletedKeyspace> 
         } else if (sides.source().exists() && sides.isOfSameTenant()) {
             return sourceLives.stream().dropWhile(life -> !isRestored(life)).toList();
         }
-        List<DeletedKeyspace> ended = KeyspaceLives.ofRemainingCopy(sourceLives, idsOf(sides.target()));
+        List<DeletedKeyspace> ended = KeyspaceLives.ofRemainingCopy(sourceLives, KeyspaceLives.idsOf(sides.target()));
         if (ended.isEmpty() || isKnown(last(ended)) || !hasLeft(last(ended))) {
             return List.of();
         }
@@ -127,7 +112,8 @@ public record NameHistory(Sides sides, AccessRules rules, List<DeletedKeyspace> 
 
     /** Whether these lives refuse the certificates of a keyspace, or of the last one that it continues. */
     public static boolean hasEnded(KeyspaceRecord keyspace, List<DeletedKeyspace> lives) {
-        return !KeyspaceLives.ofRemainingCopy(lives, idsOf(keyspace)).isEmpty();
+        return !KeyspaceLives.ofRemainingCopy(lives, KeyspaceLives.idsOf(keyspace))
+                .isEmpty();
     }
 
     private List<DeletedKeyspace> ownLives() {

@@ -29,10 +29,12 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
+import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.Passwords;
 import io.ringkv.support.restore.Restore;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
@@ -376,8 +378,27 @@ final class FormerTenantsIT {
     }
 
     @Test
-    void aBackupWithoutALineageContinuesNoKeyspace(@TempDir Path backup) {
-        create("mill");
+    void aCreationByAClientOfRelease06RecordsAMissedDeletion() {
+        create("hostel");
+        PortClient former = issue("hostel/root");
+        deleteUnrecorded("hostel");
+        KeyspaceCalls calls = Shards.of(cluster.client()).keyspace("hostel", PortClient.WAIT);
+        ChangeRequest setRoot = ChangeRequest.newBuilder()
+                .setChangeAccess(AccessChange.newBuilder()
+                        .setName("hostel")
+                        .setSetRoot(Passwords.ofBcrypt(ByteString.copyFromUtf8("$2a$04$" + "a".repeat(53)))))
+                .build();
+
+        cluster.client().admin().change(setRoot, PortClient.WAIT).join();
+        calls.createEmpty(calls.describe().join(), KeyspaceLimits.getDefaultInstance(), new SecureRandom())
+                .join();
+        awaitRules();
+
+        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+        assertThat(issue("hostel/root").all().getCount()).isZero();
+    }
+
+    private static void backUpAtLevel6(Path backup) {
         ShardMap map = Shards.of(cluster.client()).map();
         ShardMap earlier = new ShardMap(
                 map.cluster(),
@@ -388,6 +409,27 @@ final class FormerTenantsIT {
                 map.managers(),
                 Feature.LINEAGES.level() - 1);
         BackupWriter.write(shardsWith(Map.of("map", earlier)), backup, null, PortClient.WAIT, Progress.NONE);
+    }
+
+    @Test
+    void aBackupWithoutALineageIsNotRestoredForALaterOwner(@TempDir Path backup) {
+        create("forge");
+        issue("forge/root").put("owner", "first");
+        backUpAtLevel6(backup);
+        run("keyspace delete forge --yes");
+        create("forge");
+        String restore = "keyspace restore forge --from " + backup;
+
+        assertThat(command(cluster, 4, restore)).contains("may have another owner");
+        run("keyspace delete forge --keep-users");
+        assertThat(command(cluster, 10, restore)).contains("could read the restored keys", "--same-owner");
+        assertThat(Keyspaces.of(cluster.client()).get("forge").join()).isEmpty();
+    }
+
+    @Test
+    void aBackupWithoutALineageContinuesNoKeyspace(@TempDir Path backup) {
+        create("mill");
+        backUpAtLevel6(backup);
         deleteUnrecorded("mill");
         run("keyspace create mill");
         PortClient second = issue("mill/root");
@@ -420,6 +462,29 @@ final class FormerTenantsIT {
             assertThat(owner.all().getCount()).isOne();
             assertThat(later.all().getCount()).isOne();
         }
+    }
+
+    @Test
+    void aDeletionByAClientOfRelease06IsRecordedWithTheIdOfItsKeyspace(@TempDir Path backup) {
+        create("legacy");
+        PortClient first = issue("legacy/root");
+        first.put("owner", "first");
+        run("backup create " + backup);
+        ChangeRequest deleteUsers = ChangeRequest.newBuilder()
+                .setChangeAccess(AccessChange.newBuilder().setName("legacy").setDeleteKeyspace(true))
+                .build();
+        deleteOnlyTheKeys("legacy");
+        for (int attempt = 0; attempt < 2; attempt++) {
+            cluster.client().admin().change(deleteUsers, PortClient.WAIT).join();
+        }
+        create("legacy");
+        PortClient second = issue("legacy/root");
+        assertThatThrownBy(first::all).hasMessageContaining(EARLIER);
+
+        run("keyspace restore legacy --with-users --from " + backup);
+
+        assertThat(first.all().getCount()).isOne();
+        assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
     }
 
     @Test

@@ -63,7 +63,8 @@ final class MirrorLevelIT {
                         PortClient.WAIT,
                         () -> livesIn(standby).equals(livesIn(primary)),
                         () -> "the record that refuses the former tenant's certificates");
-                assertThat(KeyspaceLives.idsOf(shopIn(standby)))
+                assertThat(KeyspaceLives.idsOf(
+                                shopIn(standby).getMirror().getSource().getLineage()))
                         .as("the ids to which a certificate may be bound")
                         .contains(shopIn(primary).getId());
                 assertThat(shopIn(standby).getMirror().getOwnLimits()).isEqualTo(OWN_LIMITS);
