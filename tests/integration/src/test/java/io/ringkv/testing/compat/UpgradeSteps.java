@@ -124,11 +124,9 @@ abstract class UpgradeSteps {
         return output[0];
     }
 
-    /**
-     * Only a leader of the new release has a level to refuse, so the old manager has to step down if it was elected.
-     */
+    /** The command itself refuses an old leader. To get a new leader's refusal, that one then has to step down. */
     void awaitRefusal(String regex, String oldManager, Path old) throws Exception {
-        String oldLeader = "already at the highest";
+        String oldLeader = "the leading manager, ";
         while (awaitUpgrade(regex + "|" + oldLeader).contains(oldLeader)) {
             awaitReady();
             assertThat(view.status().getLevel()).isLessThan(FeatureLevel.HIGHEST);
