@@ -46,7 +46,7 @@ final class Fences {
             dropUnsealed(alarm.getMember());
         }
         if (operation.getLeastRevision() != 0 && description.getAlarmsCount() < alarms && !description.hasMirror()) {
-            MirrorRole.skipUnseenRevisions(description, operation.getLeastRevision());
+            keyspace.skipUnseenRevisions(operation.getLeastRevision());
         }
         if (hadRefused && !refuseRenewals()) {
             new KeyspaceLeases(keyspace).prolongAll(0);

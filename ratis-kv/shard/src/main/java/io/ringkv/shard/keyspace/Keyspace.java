@@ -40,6 +40,9 @@ final class Keyspace implements TxnPlan.State {
      */
     private static final int TIMELINES_MAX = 4;
 
+    /** More revisions than a lost source or successor can have made unseen. It decides the result of a log. */
+    private static final long FORCED_GAP = 1_000_000_000;
+
     final EntryChanges changes;
     final KeyspaceKeys keys;
     final KeyspaceRecord.Builder description;
@@ -203,6 +206,16 @@ final class Keyspace implements TxnPlan.State {
     /** Asks for a cleanup after this time. */
     void cleanUpIn(long millis) {
         description.setCleanupMillis(changes.now() + millis + 1);
+    }
+
+    /** Moves the keyspace above the revisions that its other side may have issued, so that all watchers list again. */
+    void skipUnseenRevisions(long least) {
+        long revision = Math.max(description.getRevision() + FORCED_GAP, least);
+        description
+                .setRevision(revision)
+                .setCompacted(revision)
+                .setFloor(revision - 1)
+                .clearPins();
     }
 
     /** Stores the description. It is the last step of every operation. */

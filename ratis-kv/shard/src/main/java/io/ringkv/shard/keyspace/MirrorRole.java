@@ -19,9 +19,6 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
  * So once the next one has begun, an attempt's fence can be lifted from the source, however late its promotion arrives.
  */
 final class MirrorRole {
-    /** More revisions than a lost source can have made unseen. It decides the result of a log. */
-    private static final long FORCED_GAP = 1_000_000_000;
-
     private final Keyspace keyspace;
 
     MirrorRole(Keyspace keyspace) {
@@ -224,20 +221,10 @@ final class MirrorRole {
                 .setFormerMirror(
                         mirror.toBuilder().clearCopy().setLastRevision(last).setForced(promotion.getForce()));
         if (promotion.getForce()) {
-            skipUnseenRevisions(description, Math.max(mirror.getRestoreRevision(), promotion.getLeastRevision()));
+            keyspace.skipUnseenRevisions(Math.max(mirror.getRestoreRevision(), promotion.getLeastRevision()));
         }
         // The mirror has seen no renewals, so each lease gets its whole TTL, as after an election in etcd.
         new KeyspaceLeases(keyspace).prolongAll(Integer.toUnsignedLong(promotion.getGraceMillis()));
-    }
-
-    /** Moves the keyspace above the revisions that its other side may have issued, so that all watchers list again. */
-    static void skipUnseenRevisions(KeyspaceRecord.Builder description, long least) {
-        long revision = Math.max(description.getRevision() + FORCED_GAP, least);
-        description
-                .setRevision(revision)
-                .setCompacted(revision)
-                .setFloor(revision - 1)
-                .clearPins();
     }
 
     /**
