@@ -313,7 +313,7 @@ public final class Cut implements AutoCloseable {
 
     /**
      * The keyspaces that were open at the cut, each with the revision that it had then. Fails with RANGE_CHANGED after
-     * a split.
+     * a split, and with CONDITION_FAILED after a failover, which drops the pins of its keyspace.
      *
      * @param closedMirrors receives the names of the mirrors that were closed then, or have got other keys since
      */
@@ -331,11 +331,22 @@ public final class Cut implements AutoCloseable {
                                 () -> {
                                     if (keyspace.hasMirror()) {
                                         closedMirrors.accept(keyspace.getName());
+                                    } else if (mayHaveFailedOver(keyspace)) {
+                                        throw new RingKvException(
+                                                ErrorCode.CONDITION_FAILED,
+                                                "The keyspace " + keyspace.getName()
+                                                        + " was opened for writes during the cut");
                                     }
                                 });
             }
         }
         return pinned;
+    }
+
+    /** Any other open keyspace lacks the pin of a cut only if it was created or loaded after that cut. */
+    private static boolean mayHaveFailedOver(KeyspaceRecord keyspace) {
+        return keyspace.getState() == KeyspaceRecord.State.OPEN
+                && (keyspace.hasFormerMirror() || keyspace.getFencedWallMillis() != 0);
     }
 
     /** The entries of some token ranges, in key order. A range may hold only a part of a shard. */

@@ -80,7 +80,10 @@ public final class PinnedState {
         return revisions;
     }
 
-    /** Fails with {@code CONDITION_FAILED} if the users or the ranges have changed around the cut. */
+    /**
+     * Fails with {@code CONDITION_FAILED} if the users or the ranges have changed around the cut, or a keyspace has
+     * failed over.
+     */
     public static PinnedState take(Shards shards, Duration timeout, Supplier<Cut> cutting) {
         AccessRules users = shards.users(timeout);
         Cut cut = cutting.get();

@@ -239,6 +239,13 @@ public final class ChangingShards implements Shards, ShardCalls {
         description.setId(description.getId() + 1).clearPins();
     }
 
+    /**
+     * Drops the keyspace's pins, as a forced promotion or the end of a fence does, and leaves the mark of that step.
+     */
+    public void failOver(KeyspaceRecord mark) {
+        description.mergeFrom(mark).clearPins();
+    }
+
     private void trim() {
         logs.forEach(log -> log.floor = log.pins.isEmpty() ? log.revision : log.pins.first());
         keyspace.floor = description.getPinsList().stream()
