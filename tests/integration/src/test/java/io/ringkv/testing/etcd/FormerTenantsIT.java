@@ -398,6 +398,21 @@ final class FormerTenantsIT {
         assertThat(issue("hostel/root").all().getCount()).isZero();
     }
 
+    @Test
+    void aCreationByAClientOfRelease06WithoutARootRecordsAMissedDeletion() {
+        create("inn");
+        PortClient former = issue("inn/root");
+        deleteUnrecorded("inn");
+        KeyspaceCalls calls = Shards.of(cluster.client()).keyspace("inn", PortClient.WAIT);
+
+        calls.createEmpty(calls.describe().join(), KeyspaceLimits.getDefaultInstance(), new SecureRandom())
+                .join();
+        create("inn");
+
+        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+        assertThat(issue("inn/root").all().getCount()).isZero();
+    }
+
     private static void backUpAtLevel6(Path backup) {
         ShardMap map = Shards.of(cluster.client()).map();
         ShardMap earlier = new ShardMap(

@@ -87,7 +87,8 @@ public final class KvService {
                 parts.batchers(),
                 reads,
                 new LeaseCheck(parts.client(), parts.readThreads().executor()),
-                new KeyspaceTurns(loops, context, parts.admission()));
+                new KeyspaceTurns(loops, context, parts.admission()),
+                new LegacyKeyspaceCreations(parts.client(), parts.shardMaps()));
     }
 
     /**
@@ -108,7 +109,7 @@ public final class KvService {
      * @param clock for deadlines
      * @param disk whether data may grow
      * @param admission the shares of keyspaces
-     * @param client reads the leases that writes depend on
+     * @param client has the rights of a member
      */
     public record Parts(
             EventLoopGroup loops,

@@ -66,6 +66,7 @@ final class RequestDispatcher {
     private final DiskWatch disk;
     private final LeaseCheck leases;
     private final KeyspaceTurns turns;
+    private final LegacyKeyspaceCreations legacyCreations;
     private volatile ServingState state = ServingState.STARTING;
 
     /** Told of each request, after its memory has been charged and before it may begin to wait. */
@@ -77,7 +78,9 @@ final class RequestDispatcher {
             ShardBatchers batchers,
             ReadExecutor reads,
             LeaseCheck leases,
-            KeyspaceTurns turns) {
+            KeyspaceTurns turns,
+            LegacyKeyspaceCreations legacyCreations) {
+        this.legacyCreations = legacyCreations;
         this.turns = turns;
         this.context = context;
         this.host = host;
@@ -216,6 +219,7 @@ final class RequestDispatcher {
         try {
             refusal = logType == Opcode.GRANT ? checkLeaseShare(replica, rights) : checkClock(body.parsed(), replica);
             refusal = refusal == null ? checkSessions(exchange, logType, replica, rights) : refusal;
+            refusal = refusal == null ? legacyCreations.check(body.parsed(), replica) : refusal;
         } catch (EngineClosedException e) {
             return ReadExecutor.notServing(replica);
         }
