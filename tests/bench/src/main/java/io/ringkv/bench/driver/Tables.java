@@ -157,10 +157,12 @@ final class Tables {
                 .mapToObj(count -> RINGKV.named("nodes-" + count, Integer.toString(count))
                         .withServers(count)
                         .with(Map.of("RINGKV_CLUSTER_PROCESSES", "5")));
-        return table.defaults("--rounds 1 --window 4 --warm-up 12 --keys 10000")
+        return table.defaults("--keys 10000")
                 .rate("Puts per second, 32 callers", "put:32")
+                .row("Servers' CPU time per put", "cpu", "µs")
                 .rate("Gets per second, 32 callers", "get:32")
-                .of(ONE_AT_A_TIME, stores.toArray(Store[]::new))
+                .row("Servers' CPU time per get", "cpu", "µs")
+                .of(ALONE, stores.toArray(Store[]::new))
                 .plottedBy("Nodes");
     }
 
