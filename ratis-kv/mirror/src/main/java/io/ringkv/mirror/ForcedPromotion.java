@@ -11,15 +11,13 @@ import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
-import io.ringkv.rpc.support.ClockRevisions;
-import java.time.InstantSource;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Opens a mirror without its source. The methods block. */
 final class ForcedPromotion {
     private final MirrorTarget target;
-    private final InstantSource wallClock;
+    private final long leastRevision;
     private final int graceMillis;
     private final List<DeletedKeyspace> deletions;
     private final boolean isNamed;
@@ -33,12 +31,12 @@ final class ForcedPromotion {
      */
     ForcedPromotion(
             MirrorTarget target,
-            InstantSource wallClock,
+            long leastRevision,
             int graceMillis,
             List<DeletedKeyspace> deletions,
             boolean isNamed) {
         this.target = target;
-        this.wallClock = wallClock;
+        this.leastRevision = leastRevision;
         this.graceMillis = graceMillis;
         this.deletions = deletions;
         this.isNamed = isNamed;
@@ -91,7 +89,7 @@ final class ForcedPromotion {
                         .setPromote(MirrorStep.Promotion.newBuilder()
                                 .setForce(true)
                                 .setTag(tag)
-                                .setLeastRevision(ClockRevisions.ofFailover(wallClock.instant()))
+                                .setLeastRevision(leastRevision)
                                 .setGraceMillis(graceMillis)));
     }
 

@@ -19,6 +19,7 @@ import io.ringkv.mirror.plan.Verdict;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.ClockRevisions;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -241,8 +242,8 @@ public final class Switchover {
     }
 
     private ForcedPromotion forced(String name, int keyspaces, List<DeletedKeyspace> deletions, boolean isNamed) {
-        return new ForcedPromotion(
-                targets.keyspace(name), options.wallClock(), graceFor(keyspaces), deletions, isNamed);
+        long leastRevision = ClockRevisions.ofFailover(options.wallClock().instant());
+        return new ForcedPromotion(targets.keyspace(name), leastRevision, graceFor(keyspaces), deletions, isNamed);
     }
 
     /** A failover must not fail because no manager answers. */

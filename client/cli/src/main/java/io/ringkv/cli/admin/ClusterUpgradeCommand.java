@@ -3,6 +3,7 @@ package io.ringkv.cli.admin;
 import io.ringkv.cli.admin.ChangeWaiter.Progress;
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.status.view.ClusterView;
+import io.ringkv.cli.status.view.FeatureLevels;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
@@ -12,10 +13,8 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.PlanQuestion;
-import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.UpgradeCluster;
 import java.util.concurrent.ExecutionException;
-import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 
 /** Implements {@code ringkv cluster upgrade}. */
@@ -53,11 +52,7 @@ public final class ClusterUpgradeCommand extends LongChangeCommand {
 
     /** A leader knows only the levels of its own release, so an older one would report that there is nothing to do. */
     private static void refuseOlderLeader(ClusterView cluster) {
-        int newest = IntStream.concat(
-                        cluster.servers().stream().mapToInt(ServerStatus::getLevelHighest),
-                        cluster.managers().stream().mapToInt(ManagerStatus::getLevelHighest))
-                .max()
-                .orElse(0);
+        int newest = new FeatureLevels(cluster).newest();
         for (ManagerStatus manager : cluster.managers()) {
             if (manager.getLeader() && manager.getLevelHighest() != 0 && manager.getLevelHighest() < newest) {
                 throw olderLeader("the leading manager, " + manager.getManager().getLabel() + ",");

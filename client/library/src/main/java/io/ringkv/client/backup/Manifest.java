@@ -80,7 +80,7 @@ public record Manifest(
     private static final String NONE = "none";
 
     /** How far the revisions of a restored cluster start above the backup's, so that fencing tokens keep rising. */
-    private static final long SKIPPED_REVISIONS = 1L << 40;
+    private static final long SKIPPED_REVISIONS = ClockRevisions.FIRST;
 
     /** Several times what a forced recovery skips, and so little that 1000 restores fit below 10^14. */
     private static final long SKIPPED_KEYSPACE_REVISIONS = 10_000_000_000L;

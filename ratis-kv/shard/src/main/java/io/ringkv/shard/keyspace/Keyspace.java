@@ -210,8 +210,12 @@ final class Keyspace implements TxnPlan.State {
 
     /** Moves the keyspace above the revisions that its other side may have issued, so that all watchers list again. */
     void skipUnseenRevisions(long least) {
-        long revision = Math.max(description.getRevision() + FORCED_GAP, least);
-        description
+        jumpTo(description, Math.max(description.getRevision() + FORCED_GAP, least));
+    }
+
+    /** Continues at a revision, with no earlier one readable. */
+    static KeyspaceRecord.Builder jumpTo(KeyspaceRecord.Builder description, long revision) {
+        return description
                 .setRevision(revision)
                 .setCompacted(revision)
                 .setFloor(revision - 1)

@@ -204,12 +204,7 @@ public final class KeyspaceOperations {
      * end.
      */
     public static KeyspaceRecord recovered(KeyspaceRecord before, long skipped) {
-        long revision = before.getRevision() + skipped;
-        return before.toBuilder()
-                .setRevision(revision)
-                .setCompacted(revision)
-                .setFloor(revision - 1)
-                .clearPins()
+        return Keyspace.jumpTo(before.toBuilder(), before.getRevision() + skipped)
                 .setRecoveries(before.getRecoveries() + 1)
                 .build();
     }

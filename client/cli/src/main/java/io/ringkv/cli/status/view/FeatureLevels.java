@@ -28,12 +28,18 @@ public record FeatureLevels(ClusterView view) {
 
     /** The highest level that all servers and managers are known to support. */
     public int supported() {
-        int lowest = IntStream.concat(
-                        view.servers().stream().mapToInt(ServerStatus::getLevelHighest),
-                        view.managers().stream().mapToInt(ManagerStatus::getLevelHighest))
-                .min()
-                .orElse(0);
-        return Math.max(level(), lowest);
+        return Math.max(level(), highestOfEachProcess().min().orElse(0));
+    }
+
+    /** The highest level that any server or manager supports. */
+    public int newest() {
+        return highestOfEachProcess().max().orElse(0);
+    }
+
+    private IntStream highestOfEachProcess() {
+        return IntStream.concat(
+                view.servers().stream().mapToInt(ServerStatus::getLevelHighest),
+                view.managers().stream().mapToInt(ManagerStatus::getLevelHighest));
     }
 
     public String text() {
