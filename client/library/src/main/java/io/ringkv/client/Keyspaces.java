@@ -209,12 +209,13 @@ public final class Keyspaces {
                                 ? stored
                                 : Passwords.hashInKeyspace(password, Feature.MANY_TENANTS.level()),
                         hashing);
+        boolean endsFormer = lives(calls).areRecorded();
         return wanted.thenCompose(hash -> lives(calls)
                 .endIfDeleted(found, Users.DELETE_ONCE, LOG::warn)
                 .thenCompose(done -> hasLeftovers
                         ? lives(calls).end(found, Users.DELETE_AGAIN).thenRun(() -> {})
                         : CompletableFuture.allOf())
-                .thenCompose(done -> sendRoot(calls.name(), hash))
+                .thenCompose(done -> sendRoot(calls.name(), hash, endsFormer))
                 .thenCompose(done -> found.getState() == State.OPEN
                         ? KeyspaceMirrors.confirmUsers(calls.describe())
                         : CompletableFuture.allOf()));
@@ -233,10 +234,10 @@ public final class Keyspaces {
         return new KeyspaceLives(client.admin(), calls);
     }
 
-    private CompletableFuture<?> sendRoot(String name, PasswordHash hash) {
+    private CompletableFuture<?> sendRoot(String name, PasswordHash hash, boolean hasEndedFormer) {
         ChangeRequest request = ChangeRequest.newBuilder()
                 .setChangeAccess(AccessChange.newBuilder().setName(name).setSetRoot(hash))
-                .setHasEndedFormer(true)
+                .setHasEndedFormer(hasEndedFormer)
                 .build();
         return client.admin().change(request, TIMEOUT);
     }

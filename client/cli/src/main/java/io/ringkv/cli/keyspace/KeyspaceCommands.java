@@ -159,7 +159,7 @@ public final class KeyspaceCommands {
             }
             if (liftsFence) {
                 // The successor may have issued revisions before it was lost.
-                long least = ClockRevisions.ofFailover(context().clock().instant());
+                long least = ClockRevisions.ofLiftedFence(context().clock().instant(), found.getRevision());
                 for (KeyspaceAlarm alarm : KeyspaceMirrors.fencesAmong(found.getAlarmsList())) {
                     keyspace.calls()
                             .administer(
@@ -397,9 +397,13 @@ public final class KeyspaceCommands {
                 AccessRules users = KeyspaceRules.of(backup.users(), wanted);
                 List<Long> ids =
                         wanted.equals(name) ? KeyspaceLives.idsOf(file.saved().getLineage()) : List.of();
-                Runnable installUsers = usersOf(UserCopy.Source.of(users), ids);
+                Instant created = backup.manifest().created();
+                List<Long> possibleIds = wanted.equals(name) && ids.isEmpty() && replacesUsers()
+                        ? Waits.result(lives().idsEndedSince(created))
+                        : ids;
+                Runnable installUsers = usersOf(UserCopy.Source.of(users), possibleIds);
                 if (wanted.equals(name) && !replacesUsers() && !isSameOwner) {
-                    refuseUsersOfLaterOwner(keyspace, ids, backup.manifest().created());
+                    refuseUsersOfLaterOwner(keyspace, ids, created);
                 }
                 KeyspaceRecord restored =
                         keyspace.restore(backup, file, Shards.of(client()).map(), 0, installUsers, missing::add);

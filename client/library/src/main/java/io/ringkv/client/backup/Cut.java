@@ -33,6 +33,7 @@ import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.ScanOp;
+import io.ringkv.rpc.support.ClockRevisions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -343,10 +344,13 @@ public final class Cut implements AutoCloseable {
         return pinned;
     }
 
-    /** Any other open keyspace lacks the pin of a cut only if it was created or loaded after that cut. */
+    /**
+     * A lifted fence leaves only the jump of the revision. Any other open keyspace lacks the pin of a cut only if it
+     * was created after that cut.
+     */
     private static boolean mayHaveFailedOver(KeyspaceRecord keyspace) {
         return keyspace.getState() == KeyspaceRecord.State.OPEN
-                && (keyspace.hasFormerMirror() || keyspace.getFencedWallMillis() != 0);
+                && (keyspace.hasFormerMirror() || keyspace.getCompacted() >= ClockRevisions.FIRST);
     }
 
     /** The entries of some token ranges, in key order. A range may hold only a part of a shard. */

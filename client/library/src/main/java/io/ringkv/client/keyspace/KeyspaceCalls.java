@@ -191,10 +191,13 @@ public final class KeyspaceCalls {
                 !Feature.LINEAGES.isActive(calls.level()) ? LegacyKeyspaceOps.withoutLineages(operation) : operation);
     }
 
-    /** Creates the keyspace, and returns its id. */
+    /** Creates the keyspace, and returns its id. It does not {@linkplain KeyspaceLives#end end} a former one. */
     public CompletableFuture<Long> create(KeyspaceAdminOp.Create.Builder create, RandomGenerator random) {
         long id = random.nextLong(1, Long.MAX_VALUE);
-        return administer(id, KeyspaceAdminOp.newBuilder().setCreate(create)).thenApply(created -> id);
+        return administer(
+                        id,
+                        KeyspaceAdminOp.newBuilder().setCreate(create.clone().setHasEndedFormer(true)))
+                .thenApply(created -> id);
     }
 
     /** Creates an empty keyspace in place of the deleted or unused record of its name, and returns its id. */

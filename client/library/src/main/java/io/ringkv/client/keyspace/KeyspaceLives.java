@@ -297,7 +297,8 @@ public final class KeyspaceLives {
 
     /**
      * The ids that the keyspace in a backup of this time may have had, if the backup records none: those of the
-     * keyspaces whose access has ended since. They are a reason to refuse a restore, but give no access back.
+     * keyspaces whose access has ended since. They are a reason to refuse a restore or to end a later owner's access,
+     * but give no access back.
      */
     public CompletableFuture<List<Long>> idsEndedSince(Instant backup) {
         return areRecorded()
@@ -354,7 +355,8 @@ public final class KeyspaceLives {
                 .thenApply(answer -> answer.getAccess().getRules());
     }
 
-    private boolean areRecorded() {
+    /** Whether the managers record the ends of keyspaces, by the feature level that the client knows. */
+    public boolean areRecorded() {
         return Feature.KEYSPACE_LIVES.isActive(keyspace.calls().level());
     }
 

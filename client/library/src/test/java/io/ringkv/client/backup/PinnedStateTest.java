@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.ClockRevisions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -22,7 +24,9 @@ final class PinnedStateTest {
                 KeyspaceRecord.newBuilder()
                         .setFormerMirror(KeyspaceMirror.newBuilder().setForced(true))
                         .build(),
-                KeyspaceRecord.newBuilder().setFencedWallMillis(1).build());
+                KeyspaceRecord.newBuilder()
+                        .setCompacted(ClockRevisions.ofLiftedFence(Instant.EPOCH, 1))
+                        .build());
     }
 
     @ParameterizedTest

@@ -12,6 +12,9 @@ public final class ClockRevisions {
     /** Above all revisions of a cluster that was never restored. */
     public static final long FIRST = 1L << 40;
 
+    /** More revisions than a lost side can have issued unseen. It decides the result of a log. */
+    public static final long FAILOVER_GAP = 1_000_000_000;
+
     /** How fast the revision of a keyspace rises from July 2027. */
     public static final long KEYSPACE_REVISIONS_PER_MILLI = 10;
 
@@ -44,5 +47,10 @@ public final class ClockRevisions {
     /** The {@code least_revision} of a failover. It is positive, so that a clock in the past does not prevent one. */
     public static long ofFailover(Instant time) {
         return Math.max(FIRST, ofKeyspace(time));
+    }
+
+    /** The same for a fence at this revision, whose successor may have been forced open one gap above it. */
+    public static long ofLiftedFence(Instant time, long revision) {
+        return Math.max(ofFailover(time), revision + 2 * FAILOVER_GAP);
     }
 }

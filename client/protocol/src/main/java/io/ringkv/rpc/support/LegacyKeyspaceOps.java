@@ -40,7 +40,11 @@ public final class LegacyKeyspaceOps {
         KeyspaceAdminOp.Builder plain = operation.toBuilder();
         MirrorStep step = operation.getMirror();
         if (operation.hasCreate()) {
-            plain.getCreateBuilder().clearOrigins().clearAlarms().clearFencedWallMillis();
+            plain.getCreateBuilder()
+                    .clearOrigins()
+                    .clearAlarms()
+                    .clearFencedWallMillis()
+                    .clearHasEndedFormer();
             if (operation.getCreate().hasMirror()) {
                 clear(plain.getCreateBuilder().getMirrorBuilder());
             }

@@ -9,6 +9,7 @@ import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.KeySpan;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.Timelines;
+import io.ringkv.rpc.support.ClockRevisions;
 import io.ringkv.shard.ChangeSet;
 import io.ringkv.shard.DataRecord;
 import io.ringkv.shard.ExpiryIndex;
@@ -40,8 +41,8 @@ final class Keyspace implements TxnPlan.State {
      */
     private static final int TIMELINES_MAX = 4;
 
-    /** More revisions than a lost source or successor can have made unseen. It decides the result of a log. */
-    private static final long FORCED_GAP = 1_000_000_000;
+    /** It decides the result of a log, so ApplyLimitsTest pins it. */
+    private static final long FORCED_GAP = ClockRevisions.FAILOVER_GAP;
 
     final EntryChanges changes;
     final KeyspaceKeys keys;

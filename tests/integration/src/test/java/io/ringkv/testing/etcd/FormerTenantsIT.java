@@ -29,7 +29,6 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
-import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.KeyspaceMirrors;
@@ -53,6 +52,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** No access outlives its keyspace. The cluster's own authentication is off, so the keyspace default is open. */
 final class FormerTenantsIT {
@@ -382,7 +383,6 @@ final class FormerTenantsIT {
         create("hostel");
         PortClient former = issue("hostel/root");
         deleteUnrecorded("hostel");
-        KeyspaceCalls calls = Shards.of(cluster.client()).keyspace("hostel", PortClient.WAIT);
         ChangeRequest setRoot = ChangeRequest.newBuilder()
                 .setChangeAccess(AccessChange.newBuilder()
                         .setName("hostel")
@@ -390,27 +390,60 @@ final class FormerTenantsIT {
                 .build();
 
         cluster.client().admin().change(setRoot, PortClient.WAIT).join();
-        calls.createEmpty(calls.describe().join(), KeyspaceLimits.getDefaultInstance(), new SecureRandom())
-                .join();
-        awaitRules();
+        createAsRelease06("hostel", 0);
 
         assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
         assertThat(issue("hostel/root").all().getCount()).isZero();
     }
 
+    private static KeyspaceCalls callsOf(String name) {
+        return Shards.of(cluster.client()).keyspace(name, PortClient.WAIT);
+    }
+
+    /** @param loadRevision 0 for an empty keyspace, and otherwise that of an import or restore */
+    private static void createAsRelease06(String name, long loadRevision) {
+        KeyspaceCalls calls = callsOf(name);
+        long id = new SecureRandom().nextLong(1, Long.MAX_VALUE);
+        KeyspaceAdminOp.Create.Builder create = KeyspaceAdminOp.Create.newBuilder()
+                .setFormerId(calls.describe().join().getId())
+                .setLoadRevision(loadRevision);
+        calls.administer(id, KeyspaceAdminOp.newBuilder().setCreate(create)).join();
+        calls.administer(id, KeyspaceAdminOp.newBuilder().setOpenMillis(0)).join();
+        awaitRules();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 50})
+    void aClientOfRelease06EndsTheFormerAccessOnAllNodesEachTimeThatItUsesAName(long loadRevision) {
+        String name = "inn" + loadRevision;
+        create(name);
+        for (int owner = 0; owner < 2; owner++) {
+            PortClient former = issue(name + "/root");
+            assertThat(former.all().getCount()).isZero();
+            deleteUnrecorded(name);
+            long formerRules = cluster.manager("n1").state().access().version();
+
+            createAsRelease06(name, loadRevision);
+
+            assertThat(callsOf(name).describe().join().getAccessVersion()).isGreaterThan(formerRules);
+            create(name);
+            assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+        }
+    }
+
     @Test
-    void aCreationByAClientOfRelease06WithoutARootRecordsAMissedDeletion() {
-        create("inn");
-        PortClient former = issue("inn/root");
-        deleteUnrecorded("inn");
-        KeyspaceCalls calls = Shards.of(cluster.client()).keyspace("inn", PortClient.WAIT);
-
-        calls.createEmpty(calls.describe().join(), KeyspaceLimits.getDefaultInstance(), new SecureRandom())
+    void aLoadByAClientOfRelease06KeepsTheOwnerOfAnEmptyKeyspace() {
+        run("keyspace create barn");
+        KeyspaceCalls calls = callsOf("barn");
+        calls.administer(
+                        calls.describe().join().getId(),
+                        KeyspaceAdminOp.newBuilder().setDeleteUnused(true))
                 .join();
-        create("inn");
 
-        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
-        assertThat(issue("inn/root").all().getCount()).isZero();
+        createAsRelease06("barn", 50);
+
+        assertThat(KeyspaceRules.deleted(cluster.manager("n1").state().access().rules(), "barn"))
+                .isEmpty();
     }
 
     private static void backUpAtLevel6(Path backup) {
@@ -439,6 +472,20 @@ final class FormerTenantsIT {
         run("keyspace delete forge --keep-users");
         assertThat(command(cluster, 10, restore)).contains("could read the restored keys", "--same-owner");
         assertThat(Keyspaces.of(cluster.client()).get("forge").join()).isEmpty();
+    }
+
+    @Test
+    void aBackupWithoutALineageEndsTheAccessOfALaterOwnerWhoseUsersItReplaces(@TempDir Path backup) {
+        create("quarry");
+        backUpAtLevel6(backup);
+        run("keyspace delete quarry --yes");
+        create("quarry");
+        PortClient second = issue("quarry/root");
+        run("keyspace delete quarry --keep-users");
+
+        assertThat(run("keyspace restore quarry --with-users --from " + backup)).contains("another owner's");
+
+        assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.DeleteRangeOp;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
@@ -37,6 +38,12 @@ public final class LeaderFields {
             return null;
         }
         Message message = body.message();
+        if (message instanceof KeyspaceAdminOp admin && admin.getCreate().getHasEndedFormer()) {
+            // That field is only for the leader.
+            return admin.toBuilder()
+                    .setCreate(admin.getCreate().toBuilder().clearHasEndedFormer())
+                    .build();
+        }
         BulkDelete deletion = body.deletion();
         Caller caller = exchange.sink().caller();
         OnBehalfOf onBehalfOf = exchange.request().onBehalfOf;
