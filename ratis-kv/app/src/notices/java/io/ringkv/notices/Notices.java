@@ -80,7 +80,8 @@ public final class Notices {
         }
         if (!notices.withoutHolder.isEmpty()) {
             throw new IllegalArgumentException("No copyright holder in the jar, the sources or the POM of "
-                    + String.join(", ", notices.withoutHolder) + "; look it up, and add it to " + arguments[4]);
+                    + String.join(", ", notices.withoutHolder)
+                    + "; look it up, add it to ratis-kv/app/src/notices/supplements.txt in your checkout, and commit");
         }
         notices.write(Path.of(arguments[2]).toAbsolutePath());
     }
