@@ -339,7 +339,8 @@ final class Follower {
                             RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
                                     .sentence("The keyspace " + target.name() + " was promoted by force, and has"
                                             + " diverged from " + KeyspaceMirrors.describe(former.getSource()))
-                                    .advice("After a drill, delete it here so that it is mirrored again")
+                                    .advice(
+                                            "If the source is lost, stop this process. After a drill, delete the keyspace here so that it is mirrored again")
                                     .build())
                     : new Status(State.PROMOTED, null);
         }
