@@ -95,9 +95,11 @@ final class ChurnIT {
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         try (RingKvClient client = RingKvClient.connect(ClientOptions.of(churn.endpoints()))) {
             var load = timer.scheduleAtFixedRate(() -> putAndGet(client), 0, 20, TimeUnit.MILLISECONDS);
-            for (int round = 1; round <= rounds; round++) {
-                churn.runRound();
-                if (round % (rounds / disturbances) == 0) {
+            int batches = Math.ceilDiv(rounds, Churn.BATCH);
+            int disturbed = 0;
+            for (int batch = 1; batch <= batches; batch++) {
+                churn.runBatch();
+                for (; disturbed < disturbances * batch / batches; disturbed++) {
                     churn.disturb();
                 }
             }

@@ -15,14 +15,16 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * What a node holds at one moment.
  *
  * @param bytesByClass the live heap
+ * @param seriesByMetric the number of series of each metric
  */
-record Footprint(Map<Resource, Long> amounts, Map<String, Long> bytesByClass) {
+record Footprint(Map<Resource, Long> amounts, Map<String, Long> bytesByClass, Map<String, Long> seriesByMetric) {
     /**
      * Each may grow by its tolerance, which covers caches and pools of a bounded size. No tolerance depends on the
      * length of the run.
@@ -61,22 +63,33 @@ record Footprint(Map<Resource, Long> amounts, Map<String, Long> bytesByClass) {
         amounts.put(Resource.DISK, (bytesBelow(directory.resolve("data")) - bytesBelow(manager)) >> 10);
         amounts.put(Resource.MANAGER_STATE, newestSnapshotBytes(manager) >> 10);
         amounts.put(Resource.METRIC_SERIES, (long) series.size());
-        return new Footprint(amounts, heap);
+        return new Footprint(
+                amounts,
+                heap,
+                series.stream()
+                        .collect(Collectors.groupingBy(line -> line.split("[{ ]", 2)[0], Collectors.counting())));
     }
 
     long amount(Resource resource) {
         return amounts.getOrDefault(resource, 0L);
     }
 
-    /** The classes whose objects have grown most since then, as the first clue to a leak. */
+    /** The classes and metrics that have grown most since then, as the first clue to a leak. */
     List<String> growthSince(Footprint before) {
-        Map<String, Long> growth = new HashMap<>(bytesByClass);
-        before.bytesByClass.forEach((name, bytes) -> growth.merge(name, -bytes, Long::sum));
+        return Stream.concat(
+                        growth(before.bytesByClass, bytesByClass, "bytes"),
+                        growth(before.seriesByMetric, seriesByMetric, "series"))
+                .toList();
+    }
+
+    private static Stream<String> growth(Map<String, Long> before, Map<String, Long> after, String unit) {
+        Map<String, Long> growth = new HashMap<>(after);
+        before.forEach((name, amount) -> growth.merge(name, -amount, Long::sum));
         return growth.entrySet().stream()
+                .filter(entry -> entry.getValue() > 0)
                 .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
                 .limit(25)
-                .map(entry -> entry.getValue() + " bytes of " + entry.getKey())
-                .toList();
+                .map(entry -> entry.getValue() + " " + unit + " of " + entry.getKey());
     }
 
     /** The histogram follows a full collection. */
