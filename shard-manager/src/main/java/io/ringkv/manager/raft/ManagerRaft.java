@@ -21,6 +21,7 @@ import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.ProposalException;
 import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.division.LeadershipTransfer;
+import io.ringkv.raft.division.LogCompaction;
 import io.ringkv.raft.division.RaftDivision;
 import io.ringkv.raft.division.RaftMetrics;
 import io.ringkv.raft.node.RaftNode;
@@ -47,6 +48,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Implements {@link ClusterLog} with this process's Ratis member of the manager group.
@@ -56,6 +59,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ManagerRaft implements ClusterLog, AutoCloseable {
 
+    private static final Logger LOG = LoggerFactory.getLogger(ManagerRaft.class);
     private static final String NEW_SNAPSHOT = "manager-snapshot.new";
     private static final long OPEN_TIMEOUT_MILLIS = 30_000;
 
@@ -72,6 +76,12 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
      * while the managers replay their logs.
      */
     private static final SnapshotSchedule SNAPSHOTS = new SnapshotSchedule(1_000, 1L << 20, 3_600_000);
+
+    /**
+     * Bounds the heap of the log. Ratis keeps about 1 KB for each entry until it purges a whole segment, and closes one
+     * only by its size, which takes some 40 000 of these small entries.
+     */
+    static final int SEGMENT_ENTRIES_MAX = 1_000;
 
     /** What the owner wants to know. Called on threads of Ratis: must return at once. */
     public interface Listener {
@@ -95,6 +105,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     private final CompletableFuture<CommittedLogGuard.Conflict> conflict = new CompletableFuture<>();
     private volatile @Nullable CompletableFuture<Void> opening;
     private int endedLooks;
+    private long closedSegmentAt;
 
     private ManagerRaft(
             ManagerId self,
@@ -394,6 +405,19 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         return silent;
     }
 
+    private void closeLongSegment(RaftDivision division) {
+        long applied = division.machine().appliedIndex();
+        if (applied - closedSegmentAt < SEGMENT_ENTRIES_MAX || !division.state().running()) {
+            return;
+        }
+        closedSegmentAt = applied;
+        try {
+            new LogCompaction(division).closeSegment();
+        } catch (IOException e) {
+            LOG.warn("event=log-segment-not-closed", e);
+        }
+    }
+
     /**
      * Looks after what happens without any entry: snapshots that are due, and whether Raft still runs; it may close
      * itself while the process lives on. To be called every second or so.
@@ -404,6 +428,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
             return;
         }
         division.machine().tickSnapshots();
+        closeLongSegment(division);
         if (division.machine().failure() != null) {
             // Repeated on every call, because elections cannot be disabled yet on a member that is still being added.
             CompletableFuture<Void> unused = division.neverStandAgain();

@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AutoClose;
@@ -64,6 +65,20 @@ class ManagerRaftIT {
         ClusterState before = fill(120);
         assertThat(snapshots()).hasSize(2);
 
+        assertThat(stateAfterRestart()).isEqualTo(before);
+    }
+
+    @Test
+    void purgesALongLogOfSmallEntriesAndStillSurvivesADamagedSnapshot() throws Exception {
+        ClusterState before = fill(ManagerRaft.SEGMENT_ENTRIES_MAX + 500, ManagerRaft::tick);
+
+        try (Stream<Path> files = Files.list(log().path().resolve("current"))) {
+            assertThat(files.map(file -> file.getFileName().toString()))
+                    .filteredOn(name -> name.startsWith("log_"))
+                    .singleElement()
+                    .isNotEqualTo("log_inprogress_0");
+        }
+        damage(snapshots().get(1));
         assertThat(stateAfterRestart()).isEqualTo(before);
     }
 
@@ -274,6 +289,10 @@ class ManagerRaftIT {
 
     /** Writes so many entries that snapshots are taken in between. */
     private ClusterState fill(int entries) throws Exception {
+        return fill(entries, _ -> {});
+    }
+
+    private ClusterState fill(int entries, Consumer<ManagerRaft> afterEach) throws Exception {
         try (ManagerRaft raft = startNew()) {
             long term = awaitLeader(raft);
             apply(raft, new CreateCluster(Clusters.bootstrapRecord(3, 6, 3)), 0);
@@ -283,6 +302,7 @@ class ManagerRaftIT {
                 ServerState from = i == 0 ? states[0] : states[1 + (i + 1) % 2];
                 ServerState to = states[1 + i % 2];
                 apply(raft, new MarkServer(Clusters.server(1), from, to), term);
+                afterEach.accept(raft);
             }
             assertThat(raft.state().history().total()).isEqualTo(entries + 2);
             assertThat(failures).isEmpty();
