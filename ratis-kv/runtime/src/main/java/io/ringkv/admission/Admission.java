@@ -29,6 +29,11 @@ public final class Admission {
     /** Bounds the labels. The pair of a keyspace and a reason that was used least recently is dropped first. */
     static final int SERIES_MAX = 200;
 
+    /**
+     * A pair is dropped this long after its last wait, so that deleted keyspaces leave no series. It spans two scrapes.
+     */
+    static final Duration SERIES_KEPT_FOR = Duration.ofMinutes(2);
+
     /** Bounds the heartbeat. */
     static final int SLOWED_MAX = 10;
 
@@ -171,6 +176,7 @@ public final class Admission {
         String help = "Work that each keyspace may cause, in small requests per second; 0 while there is no limit";
         samples.gauge("ringkv_admission_limit", help, inPorts.limit(clock.nanos()), "by", "port");
         samples.gauge("ringkv_admission_limit", help, atShards.limit(clock.nanos()), "by", "shard");
+        waits.values().removeIf(counted -> clock.nanos() - counted.lastNanos > SERIES_KEPT_FOR.toNanos());
         waits.forEach((series, counted) -> {
             String[] labels = {"keyspace", series.keyspace, "reason", series.reason.label()};
             samples.counter(

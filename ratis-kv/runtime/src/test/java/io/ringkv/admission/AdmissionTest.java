@@ -24,6 +24,19 @@ class AdmissionTest {
     }
 
     @Test
+    void aKeyspaceThatNoLongerWaitsLeavesNoSeries() {
+        AtomicLong nanos = new AtomicLong();
+        Admission admission = new Admission(true, Duration.ofSeconds(1), nanos::get, CpuPressure.NONE);
+        admission.waited("deleted", WaitReason.RATE, 1);
+        nanos.set(1);
+        admission.refused("noisy", WaitReason.RATE);
+
+        nanos.addAndGet(Admission.SERIES_KEPT_FOR.toNanos());
+
+        assertThat(ProcessMetrics.format(admission::sample)).contains("noisy").doesNotContain("deleted");
+    }
+
+    @Test
     void aKeyspaceCountsAsSlowedWithItsLatestReasonUntilItHasNotWaitedForAWhile() {
         AtomicLong nanos = new AtomicLong();
         Admission admission = new Admission(true, Duration.ofSeconds(1), nanos::get, CpuPressure.NONE);
