@@ -1,10 +1,8 @@
 package io.ringkv.testing.etcd;
 
-import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
 import com.ibm.etcd.api.AuthGrpc;
 import com.ibm.etcd.api.KVGrpc;
@@ -13,108 +11,32 @@ import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.SignedToken;
 import io.ringkv.client.KeyspaceSettings;
 import io.ringkv.client.Keyspaces;
-import io.ringkv.client.TlsOptions;
 import io.ringkv.client.backup.Backup;
-import io.ringkv.client.backup.BackupWriter;
-import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.keyspace.KeyspaceCalls;
-import io.ringkv.common.Feature;
-import io.ringkv.common.shardmap.ShardMap;
-import io.ringkv.process.tls.CertificateAuthority;
 import io.ringkv.rpc.AccessChange;
-import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
-import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
-import io.ringkv.rpc.support.Passwords;
 import io.ringkv.support.restore.Restore;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.compat.CertificateClient;
 import java.nio.file.Path;
-import java.security.SecureRandom;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** No access outlives its keyspace. The cluster's own authentication is off, so the keyspace default is open. */
-final class FormerTenantsIT {
-    private static final String EARLIER = "was issued before the former keyspace";
+final class FormerTenantsIT extends TenantsWithCertificates {
     private static final String OTHER_ID = "is bound to the id of another keyspace";
     private static final String MISSING = "that user or keyspace does not exist";
-    private static final KeyspaceSettings WITH_ROOT =
-            KeyspaceSettings.defaults().withRootPasswordHash("$2b$04$" + "a".repeat(21) + "." + "a".repeat(31));
-
-    private static EmbeddedCluster cluster;
-
-    private final List<PortClient> ports = new ArrayList<>();
-
-    @BeforeAll
-    static void start() {
-        cluster = EmbeddedCluster.start(
-                EmbeddedClusterOptions.ofNodes(1).withShards(1).withTls(true).withServerSetting("etcd.port", "0"));
-    }
-
-    @AfterAll
-    static void stop() {
-        cluster.close();
-    }
-
-    @AfterEach
-    void disconnect() {
-        ports.forEach(PortClient::close);
-    }
-
-    /** Connects with a certificate that is issued now. */
-    private PortClient issue(String user) {
-        return issue(user, null);
-    }
-
-    private PortClient issue(String user, @Nullable String keyspaceId) {
-        Path files = cluster.tlsDirectory();
-        String name = user.replace('/', '_') + ports.size();
-        new CertificateAuthority(files, Instant.now(), new SecureRandom())
-                .issueClient(name, user, keyspaceId, Duration.ofDays(1));
-        TlsOptions tls = TlsOptions.trusting(files.resolve("ca.crt"))
-                .withCertificate(files.resolve(name + ".crt"), files.resolve(name + ".key"));
-        ports.add(new PortClient(cluster, "n1", "etcd", Optional.of(tls)));
-        return ports.get(ports.size() - 1);
-    }
-
-    private static void create(String name) {
-        Keyspaces.of(cluster.client()).create(name, WITH_ROOT).join();
-        awaitRules();
-    }
-
-    private static String run(String words) {
-        String output = command(cluster, 0, words);
-        awaitRules();
-        return output;
-    }
-
-    private static void awaitRules() {
-        long version = cluster.manager("n1").state().access().version();
-        EmbeddedCluster.await(
-                PortClient.WAIT, () -> cluster.server("n1").access().storedVersion() >= version, () -> "the rules");
-    }
 
     @Test
     void theCertificateOrTokenOfAMissingTenantLeadsIntoNoOtherKeyspace() {
@@ -173,7 +95,7 @@ final class FormerTenantsIT {
         assertThat(former.statusOf(address, "/health?serializable=true")).isEqualTo(200);
     }
 
-    private static String idOf(String name) {
+    private String idOf(String name) {
         return Keyspaces.of(cluster.client()).get(name).join().orElseThrow().id();
     }
 
@@ -291,35 +213,6 @@ final class FormerTenantsIT {
         assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
     }
 
-    /** Leaves the users and records nothing, as an interrupted deletion or --keep-users of release 0.6 does. */
-    private static void deleteOnlyTheKeys(String name) {
-        KeyspaceCalls calls = Shards.of(cluster.client()).keyspace(name, PortClient.WAIT);
-        new KeyspaceCopy(calls, Progress.NONE).delete(calls.describe().join().getId());
-    }
-
-    /** Has the result of a deletion below level 7. */
-    private static void deleteUnrecorded(String name) {
-        deleteOnlyTheKeys(name);
-        for (AccessChange.Builder change : List.of(
-                AccessChange.newBuilder().setSetProtected(false),
-                AccessChange.newBuilder().setInstallKeyspace(AccessRules.getDefaultInstance()))) {
-            ChangeRequest request = ChangeRequest.newBuilder()
-                    .setChangeAccess(change.setName(name))
-                    .build();
-            cluster.client().admin().change(request, PortClient.WAIT).join();
-        }
-    }
-
-    /** The cluster, except that these methods only return the given results. */
-    private static Shards shardsWith(Map<String, Object> results) {
-        Shards real = Shards.of(cluster.client());
-        return Reflection.newProxy(
-                Shards.class,
-                (proxy, method, arguments) -> results.containsKey(method.getName())
-                        ? results.get(method.getName())
-                        : method.invoke(real, arguments));
-    }
-
     @Test
     void aCreationWithARootCompletesAnInterruptedDeletion() {
         create("half");
@@ -379,134 +272,6 @@ final class FormerTenantsIT {
     }
 
     @Test
-    void aCreationByAClientOfRelease06RecordsAMissedDeletion() {
-        create("hostel");
-        PortClient former = issue("hostel/root");
-        deleteUnrecorded("hostel");
-        ChangeRequest setRoot = ChangeRequest.newBuilder()
-                .setChangeAccess(AccessChange.newBuilder()
-                        .setName("hostel")
-                        .setSetRoot(Passwords.ofBcrypt(ByteString.copyFromUtf8("$2a$04$" + "a".repeat(53)))))
-                .build();
-
-        cluster.client().admin().change(setRoot, PortClient.WAIT).join();
-        createAsRelease06("hostel", 0);
-
-        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
-        assertThat(issue("hostel/root").all().getCount()).isZero();
-    }
-
-    private static KeyspaceCalls callsOf(String name) {
-        return Shards.of(cluster.client()).keyspace(name, PortClient.WAIT);
-    }
-
-    /** @param loadRevision 0 for an empty keyspace, and otherwise that of an import or restore */
-    private static void createAsRelease06(String name, long loadRevision) {
-        KeyspaceCalls calls = callsOf(name);
-        long id = new SecureRandom().nextLong(1, Long.MAX_VALUE);
-        KeyspaceAdminOp.Create.Builder create = KeyspaceAdminOp.Create.newBuilder()
-                .setFormerId(calls.describe().join().getId())
-                .setLoadRevision(loadRevision);
-        calls.administer(id, KeyspaceAdminOp.newBuilder().setCreate(create)).join();
-        calls.administer(id, KeyspaceAdminOp.newBuilder().setOpenMillis(0)).join();
-        awaitRules();
-    }
-
-    @ParameterizedTest
-    @ValueSource(longs = {0, 50})
-    void aClientOfRelease06EndsTheFormerAccessOnAllNodesEachTimeThatItUsesAName(long loadRevision) {
-        String name = "inn" + loadRevision;
-        create(name);
-        for (int owner = 0; owner < 2; owner++) {
-            PortClient former = issue(name + "/root");
-            assertThat(former.all().getCount()).isZero();
-            deleteUnrecorded(name);
-            long formerRules = cluster.manager("n1").state().access().version();
-
-            createAsRelease06(name, loadRevision);
-
-            assertThat(callsOf(name).describe().join().getAccessVersion()).isGreaterThan(formerRules);
-            create(name);
-            assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
-        }
-    }
-
-    @Test
-    void aLoadByAClientOfRelease06KeepsTheOwnerOfAnEmptyKeyspace() {
-        run("keyspace create barn");
-        KeyspaceCalls calls = callsOf("barn");
-        calls.administer(
-                        calls.describe().join().getId(),
-                        KeyspaceAdminOp.newBuilder().setDeleteUnused(true))
-                .join();
-
-        createAsRelease06("barn", 50);
-
-        assertThat(KeyspaceRules.deleted(cluster.manager("n1").state().access().rules(), "barn"))
-                .isEmpty();
-    }
-
-    private static void backUpAtLevel6(Path backup) {
-        ShardMap map = Shards.of(cluster.client()).map();
-        ShardMap earlier = new ShardMap(
-                map.cluster(),
-                map.ringEpoch(),
-                map.replicationFactor(),
-                map.shards(),
-                map.servers(),
-                map.managers(),
-                Feature.LINEAGES.level() - 1);
-        BackupWriter.write(shardsWith(Map.of("map", earlier)), backup, null, PortClient.WAIT, Progress.NONE);
-    }
-
-    @Test
-    void aBackupWithoutALineageIsNotRestoredForALaterOwner(@TempDir Path backup) {
-        create("forge");
-        issue("forge/root").put("owner", "first");
-        backUpAtLevel6(backup);
-        run("keyspace delete forge --yes");
-        create("forge");
-        String restore = "keyspace restore forge --from " + backup;
-
-        assertThat(command(cluster, 4, restore)).contains("may have another owner");
-        run("keyspace delete forge --keep-users");
-        assertThat(command(cluster, 10, restore)).contains("could read the restored keys", "--same-owner");
-        assertThat(Keyspaces.of(cluster.client()).get("forge").join()).isEmpty();
-    }
-
-    @Test
-    void aBackupWithoutALineageEndsTheAccessOfALaterOwnerWhoseUsersItReplaces(@TempDir Path backup) {
-        create("quarry");
-        backUpAtLevel6(backup);
-        run("keyspace delete quarry --yes");
-        create("quarry");
-        PortClient second = issue("quarry/root");
-        run("keyspace delete quarry --keep-users");
-
-        assertThat(run("keyspace restore quarry --with-users --from " + backup)).contains("another owner's");
-
-        assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
-    }
-
-    @Test
-    void aBackupWithoutALineageContinuesNoKeyspace(@TempDir Path backup) {
-        create("mill");
-        backUpAtLevel6(backup);
-        deleteUnrecorded("mill");
-        run("keyspace create mill");
-        PortClient second = issue("mill/root");
-        run("keyspace delete mill");
-
-        assertThat(run("keyspace restore mill --with-users --from " + backup))
-                .contains("ringkv keyspace accept-certificates mill");
-
-        assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
-        assertThat(cluster.manager("n1").state().access().deleted("mill").lives())
-                .hasSize(2)
-                .noneMatch(DeletedKeyspace::getAccepted);
-    }
-
-    @Test
     void eachRestoreOfOneBackupContinuesItsCustomer(@TempDir Path backup) {
         create("twice");
         run("role add twice");
@@ -524,29 +289,6 @@ final class FormerTenantsIT {
             assertThat(owner.all().getCount()).isOne();
             assertThat(later.all().getCount()).isOne();
         }
-    }
-
-    @Test
-    void aDeletionByAClientOfRelease06IsRecordedWithTheIdOfItsKeyspace(@TempDir Path backup) {
-        create("legacy");
-        PortClient first = issue("legacy/root");
-        first.put("owner", "first");
-        run("backup create " + backup);
-        ChangeRequest deleteUsers = ChangeRequest.newBuilder()
-                .setChangeAccess(AccessChange.newBuilder().setName("legacy").setDeleteKeyspace(true))
-                .build();
-        deleteOnlyTheKeys("legacy");
-        for (int attempt = 0; attempt < 2; attempt++) {
-            cluster.client().admin().change(deleteUsers, PortClient.WAIT).join();
-        }
-        create("legacy");
-        PortClient second = issue("legacy/root");
-        assertThatThrownBy(first::all).hasMessageContaining(EARLIER);
-
-        run("keyspace restore legacy --with-users --from " + backup);
-
-        assertThat(first.all().getCount()).isOne();
-        assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
     }
 
     @Test
