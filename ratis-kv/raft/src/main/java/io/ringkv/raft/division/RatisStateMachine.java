@@ -11,6 +11,7 @@ import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.snapshot.SnapshotReason;
 import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
+import io.ringkv.raft.workaround.FormerTerms;
 import io.ringkv.raft.workaround.LeaderStartCheck;
 import io.ringkv.raft.workaround.LogCache;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
@@ -72,6 +73,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     private volatile Runnable onLogGrowth = () -> {};
     private final TruncatedLog truncated = new TruncatedLog();
     private final LogCache cache = new LogCache(() -> division().getRaftLog());
+    private volatile @Nullable FormerTerms formerTerms;
 
     // ---- What a subclass provides. All but the events are called under the lock, one at a time.
 
@@ -197,6 +199,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         storage = raftStorage;
         super.initialize(raftServer, raftGroupId, raftStorage);
         DivisionTuning.install(raftServer.getDivision(raftGroupId));
+        formerTerms = new FormerTerms(raftServer.getDivision(raftGroupId));
     }
 
     /**
@@ -395,6 +398,10 @@ public abstract class RatisStateMachine extends BaseStateMachine {
             }
         }
         configurationChanged(position, configuration.toByteArray());
+        FormerTerms former = formerTerms;
+        if (former != null) {
+            former.forgetBefore(index);
+        }
     }
 
     /** A newer configuration is in force; on the applying thread, or a network thread when it came with a snapshot. */

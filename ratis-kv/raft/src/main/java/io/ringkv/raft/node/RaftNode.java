@@ -24,6 +24,7 @@ import io.ringkv.raft.transfer.LegacyIncomingSnapshots;
 import io.ringkv.raft.workaround.CachedSegments;
 import io.ringkv.raft.workaround.CommittedLog;
 import io.ringkv.raft.workaround.CommittedLogGuard;
+import io.ringkv.raft.workaround.FormerTerms;
 import io.ringkv.raft.workaround.InterceptedMember;
 import io.ringkv.raft.workaround.MemberAddresses;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
@@ -122,14 +123,7 @@ public final class RaftNode implements AutoCloseable {
             Function<GroupId, LogStateMachine> machines,
             HostWatch.Lookup names)
             throws IOException {
-        RatisVersion.check();
-        RatisInternals.check(
-                CachedSegments.class,
-                DivisionTuning.class,
-                ElectionControl.class,
-                LogCacheLimit.class,
-                StagedVoterChange.class,
-                TruncatedConfigurations.class);
+        checkRatis();
         takeExitFromRatis();
         checkPortFree(settings.host(), settings.port());
         RaftProperties properties = settings.toProperties();
@@ -184,6 +178,18 @@ public final class RaftNode implements AutoCloseable {
                 scheduler);
         this.elections =
                 new EarlyElections(server, divisions.values(), interceptor, addresses, timeoutMillis, scheduler);
+    }
+
+    private static void checkRatis() {
+        RatisVersion.check();
+        RatisInternals.check(
+                CachedSegments.class,
+                DivisionTuning.class,
+                ElectionControl.class,
+                FormerTerms.class,
+                LogCacheLimit.class,
+                StagedVoterChange.class,
+                TruncatedConfigurations.class);
     }
 
     /**
