@@ -43,17 +43,35 @@ public final class IndexCache {
                 oldest.wasRead = false;
                 clock.add(oldest);
             } else {
-                oldest.evict();
-                bytes -= oldest.bytes;
+                evict(oldest);
             }
         }
     }
 
+    /** Evicts the blocks of a table that was closed. */
+    public synchronized void evictAll(Object table) {
+        clock.removeIf(entry -> {
+            boolean isOfTable = entry.home.table.equals(table);
+            if (isOfTable) {
+                evict(entry);
+            }
+            return isOfTable;
+        });
+    }
+
+    private void evict(Entry<?> entry) {
+        entry.home.entries.set(entry.slot, null);
+        bytes -= entry.bytes;
+    }
+
     /** A fixed number of places for blocks, which the cache may empty at any time. */
     public final class Slots<T> {
+        private final Object table;
         private final AtomicReferenceArray<@Nullable Entry<T>> entries;
 
-        public Slots(int count) {
+        /** @param table identifies the table for {@link #evictAll} */
+        public Slots(Object table, int count) {
+            this.table = table;
             entries = new AtomicReferenceArray<>(count);
         }
 
@@ -69,7 +87,7 @@ public final class IndexCache {
 
         /** Caches a block that takes this much heap, and returns it. */
         public T put(int slot, T block, int blockBytes) {
-            Entry<T> entry = new Entry<>(entries, slot, block, blockBytes + OVERHEAD_BYTES);
+            Entry<T> entry = new Entry<>(this, slot, block, blockBytes + OVERHEAD_BYTES);
             if (entries.compareAndSet(slot, null, entry)) {
                 admit(entry);
             }
@@ -78,7 +96,7 @@ public final class IndexCache {
     }
 
     private static final class Entry<T> {
-        final AtomicReferenceArray<@Nullable Entry<T>> home;
+        final Slots<T> home;
         final int slot;
         final T block;
         final int bytes;
@@ -86,15 +104,11 @@ public final class IndexCache {
         /** Not volatile: a lost update only evicts a block early or late. */
         boolean wasRead;
 
-        Entry(AtomicReferenceArray<@Nullable Entry<T>> home, int slot, T block, int bytes) {
+        Entry(Slots<T> home, int slot, T block, int bytes) {
             this.home = home;
             this.slot = slot;
             this.block = block;
             this.bytes = bytes;
-        }
-
-        void evict() {
-            home.set(slot, null);
         }
     }
 }

@@ -52,14 +52,14 @@ final class MapDbStore implements ShardStore {
         byte[] layout = head.value(0);
         this.height = head.key(0)[0];
         this.rootId = head.child(0);
-        this.root = cache.new Slots<>(1);
+        this.root = cache.new Slots<>(file, 1);
         boolean hasFilter = layout.length >= FIRST_KEY_AT;
         this.format = !hasFilter
                 ? TableFormat.LEGACY_UNBOUNDED
                 : head.key(0).length == 1 ? TableFormat.PLAIN : TableFormat.COMPRESSED;
         this.filterId = hasFilter ? head.word(0, 1) : 0;
         this.filterWords = hasFilter ? (int) head.word(0, 2) : 0;
-        this.filter = cache.new Slots<>(filterWords / FILTER_PAGE_WORDS + 1);
+        this.filter = cache.new Slots<>(file, filterWords / FILTER_PAGE_WORDS + 1);
         Block top = root(Tier.DISK).block;
         this.lastKey = top.count() == 0 ? new byte[0] : top.key(top.count() - 1);
         this.firstKey = hasFilter ? Arrays.copyOfRange(layout, FIRST_KEY_AT, layout.length) : readFirstKey();
@@ -85,7 +85,9 @@ final class MapDbStore implements ShardStore {
         Block block = file.read(recid, tier, null);
         int innerChildren = level < height - 2 ? block.count() : 0;
         return slots.put(
-                slot, new Node(block, cache.new Slots<>(innerChildren)), block.bytes() + innerChildren * Integer.BYTES);
+                slot,
+                new Node(block, cache.new Slots<>(file, innerChildren)),
+                block.bytes() + innerChildren * Integer.BYTES);
     }
 
     @Override

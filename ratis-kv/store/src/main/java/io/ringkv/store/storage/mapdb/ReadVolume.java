@@ -139,7 +139,7 @@ final class ReadVolume extends TableVolume {
         call.isAtIndex = false;
         int region = (int) (offset / REGION_BYTES);
         if (regions.get(region) == null) {
-            regions.compareAndSet(region, null, cache.new Slots<>(REGION_BYTES / CHUNK_BYTES));
+            regions.compareAndSet(region, null, cache.new Slots<>(this, REGION_BYTES / CHUNK_BYTES));
         }
         IndexCache.Slots<byte[]> chunks = Objects.requireNonNull(regions.get(region));
         int slot = (int) (offset % REGION_BYTES / CHUNK_BYTES);
@@ -189,6 +189,7 @@ final class ReadVolume extends TableVolume {
     @Override
     public void close() {
         file.close();
+        cache.evictAll(this);
     }
 
     @Override

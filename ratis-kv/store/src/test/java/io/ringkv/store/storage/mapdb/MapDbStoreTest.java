@@ -86,6 +86,33 @@ class MapDbStoreTest {
         assertArrayEquals(written, Files.readAllBytes(file));
     }
 
+    @Test
+    void aClosedTableLeavesTheIndexCacheToTheOthers() throws IOException {
+        IndexCache cache = new IndexCache(1 << 20);
+        ShardStore kept = tableThatWasRead("kept", cache);
+        long keptBytes = cache.bytes();
+        ShardStore merged = tableThatWasRead("merged", cache);
+        assertThat(cache.bytes()).isGreaterThan(keptBytes);
+
+        merged.close();
+
+        long misses = cache.misses();
+        assertThat(cache.bytes()).isEqualTo(keptBytes);
+        assertThat(kept.get(bytes("key"))).isNotNull();
+        assertThat(cache.misses()).isEqualTo(misses);
+        kept.close();
+        assertThat(cache.bytes()).isZero();
+    }
+
+    private ShardStore tableThatWasRead(String name, IndexCache cache) throws IOException {
+        StoreProvider.Loader loader =
+                new MapDbStoreProvider(MapDbOptions.DEFAULTS, cache).load(directory.resolve(name), TableFormat.PLAIN);
+        loader.add(bytes("key"), bytes("value"));
+        ShardStore store = loader.finish(new byte[0]);
+        assertThat(store.mayHave(BloomFilter.hash(bytes("key")), Tier.DISK)).isTrue();
+        return store;
+    }
+
     /** It has more blocks than fit into MapDB's first index page. */
     @Test
     void readsALargeTableWithinTheLimitOfTheIndexCache() throws IOException {
