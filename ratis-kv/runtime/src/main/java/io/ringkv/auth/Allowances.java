@@ -15,6 +15,7 @@ public final class Allowances {
             .asMap();
     private final int burst;
     private final long intervalMillis;
+    private int ownersAfterSweep;
 
     public Allowances(int burst, long intervalMillis) {
         this.burst = burst;
@@ -23,6 +24,11 @@ public final class Allowances {
 
     /** Takes the units if the owner has any left. What it lacks of them, it owes. */
     public boolean tryTake(String owner, int units, long nowNanos) {
+        if (buckets.size() > 2 * ownersAfterSweep) {
+            // A full bucket equals a new one, so the owners that have gone need no memory.
+            buckets.values().removeIf(bucket -> bucket.isFull(nowNanos));
+            ownersAfterSweep = buckets.size();
+        }
         TokenBucket bucket = buckets.computeIfAbsent(owner, first -> new TokenBucket(burst, intervalMillis, nowNanos));
         if (bucket.waitNanos(nowNanos) > 0) {
             return false;
@@ -31,5 +37,9 @@ public final class Allowances {
             bucket.take(nowNanos);
         }
         return true;
+    }
+
+    int ownerCount() {
+        return buckets.size();
     }
 }

@@ -15,4 +15,19 @@ final class AllowancesTest {
         assertThat(allowances.tryTake("noisy", 1, TimeUnit.SECONDS.toNanos(2))).isFalse();
         assertThat(allowances.tryTake("noisy", 1, TimeUnit.SECONDS.toNanos(3))).isTrue();
     }
+
+    @Test
+    void forgetsOnlyTheOwnersThatOweNothing() {
+        Allowances allowances = new Allowances(10, 1_000);
+        assertThat(allowances.tryTake("noisy", 5_000, 0)).isTrue();
+
+        for (int second = 0; second < 1_000; second++) {
+            assertThat(allowances.tryTake("tenant" + second, 1, TimeUnit.SECONDS.toNanos(second)))
+                    .isTrue();
+        }
+
+        assertThat(allowances.ownerCount()).isLessThan(10);
+        assertThat(allowances.tryTake("noisy", 1, TimeUnit.SECONDS.toNanos(1_000)))
+                .isFalse();
+    }
 }
