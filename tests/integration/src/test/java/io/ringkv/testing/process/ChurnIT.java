@@ -156,6 +156,10 @@ final class ChurnIT {
                     "| %s | %d | %d | %d |%n",
                     resource.title, total(before, resource), total(after, resource), allowance(resource));
         }
-        after.get(0).growthSince(before.get(0)).forEach(line -> System.out.println("n1 has gained " + line));
+        for (int node = 0; node < after.size(); node++) {
+            for (String line : after.get(node).growthSince(before.get(node))) {
+                System.out.println("n" + (node + 1) + " has gained " + line);
+            }
+        }
     }
 }

@@ -26,6 +26,12 @@ import java.util.stream.Stream;
  */
 record Footprint(Map<Resource, Long> amounts, Map<String, Long> bytesByClass, Map<String, Long> seriesByMetric) {
     /**
+     * Its series are not counted. Its labels are two enums, and each pair adds 19 series at its first request, which
+     * for a rare error can come at any time.
+     */
+    private static final String REQUEST_DURATIONS = "ringkv_request_duration_seconds";
+
+    /**
      * Each may grow by its tolerance, which covers caches and pools of a bounded size. No tolerance depends on the
      * length of the run.
      */
@@ -98,6 +104,8 @@ record Footprint(Map<Resource, Long> amounts, Map<String, Long> bytesByClass, Ma
         jcmd(pid, "GC.class_histogram", scratch)
                 .map(line -> line.strip().split(" +", -1))
                 .filter(words -> words[0].matches("\\d+:") && words.length > 3)
+                // The collector puts these arrays into free space that it does not compact.
+                .filter(words -> !words[3].contains("jdk.internal.vm.Filler"))
                 .forEach(words -> bytes.merge(words[3], Long.parseLong(words[2]), Long::sum));
         assertThat(bytes).isNotEmpty();
         return bytes;
@@ -125,7 +133,7 @@ record Footprint(Map<Resource, Long> amounts, Map<String, Long> bytesByClass, Ma
         try (InputStream text = page.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
             return new String(text.readAllBytes(), StandardCharsets.UTF_8)
                     .lines()
-                    .filter(line -> !line.startsWith("#"))
+                    .filter(line -> !line.startsWith("#") && !line.startsWith(REQUEST_DURATIONS))
                     .toList();
         }
     }
