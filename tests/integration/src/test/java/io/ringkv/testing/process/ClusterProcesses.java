@@ -12,6 +12,7 @@ import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -43,7 +44,9 @@ final class ClusterProcesses implements AutoCloseable {
     private final Thread atExit = new Thread(this::killAll);
 
     private ClusterProcesses(Path root, int basePort, List<String> shape, Map<String, String> environment) {
-        this.environment = environment;
+        this.environment = new HashMap<>(environment);
+        // To create the start-up cache, the scripts would run another cluster beside the test.
+        this.environment.putIfAbsent("RINGKV_CLASS_DATA", "keep");
         this.shape = shape;
         this.root = root;
         this.directory = root.resolve("cluster");

@@ -8,7 +8,9 @@ import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -39,7 +41,10 @@ record Footprint(Map<Resource, Long> amounts, Map<String, Long> bytesByClass, Ma
         LIVE_HEAP("Live heap, KiB", 4_096),
         DIRECT_MEMORY("Direct memory, KiB", 8_192),
         THREADS("Threads", 10),
-        OPEN_FILES("Open files and sockets", 10),
+        OPEN_FILES("Open files", 10),
+
+        /** Each of a node's own clients connects to a node when it first finds a leader there. Both ends count. */
+        SOCKETS("Sockets", 30),
         DISK("Disk space of the server, KiB", 8_192),
         MANAGER_STATE("Snapshot of the manager, KiB", 64),
         METRIC_SERIES("Metric series", 100);
@@ -65,7 +70,9 @@ record Footprint(Map<Resource, Long> amounts, Map<String, Long> bytesByClass, Ma
                 heap.values().stream().mapToLong(Long::longValue).sum() >> 10);
         amounts.put(Resource.DIRECT_MEMORY, directBytes(pid, scratch) >> 10);
         amounts.put(Resource.THREADS, entries(Path.of("/proc", pid, "task")));
-        amounts.put(Resource.OPEN_FILES, entries(Path.of("/proc", pid, "fd")));
+        Map<Boolean, Long> descriptors = descriptorsByIsSocket(pid);
+        amounts.put(Resource.OPEN_FILES, descriptors.getOrDefault(false, 0L));
+        amounts.put(Resource.SOCKETS, descriptors.getOrDefault(true, 0L));
         amounts.put(Resource.DISK, (bytesBelow(directory.resolve("data")) - bytesBelow(manager)) >> 10);
         amounts.put(Resource.MANAGER_STATE, newestSnapshotBytes(manager) >> 10);
         amounts.put(Resource.METRIC_SERIES, (long) series.size());
@@ -136,6 +143,20 @@ record Footprint(Map<Resource, Long> amounts, Map<String, Long> bytesByClass, Ma
                     .filter(line -> !line.startsWith("#") && !line.startsWith(REQUEST_DURATIONS))
                     .toList();
         }
+    }
+
+    private static Map<Boolean, Long> descriptorsByIsSocket(String pid) throws IOException {
+        Map<Boolean, Long> counts = new HashMap<>();
+        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(Path.of("/proc", pid, "fd"))) {
+            for (Path descriptor : descriptors) {
+                try {
+                    counts.merge(Files.readSymbolicLink(descriptor).toString().startsWith("socket:"), 1L, Long::sum);
+                } catch (NoSuchFileException _) {
+                    // The node has just closed it.
+                }
+            }
+        }
+        return counts;
     }
 
     private static long entries(Path directory) throws IOException {
