@@ -41,7 +41,7 @@ final class Tenants {
     private final BiFunction<SimulatedCluster, String, KeyspaceCalls> calls;
     private final RandomGenerator random;
     private int created;
-    private int restored;
+    private long restoreRevision;
 
     Tenants(BiFunction<SimulatedCluster, String, KeyspaceCalls> calls, RandomGenerator random) {
         this.calls = calls;
@@ -139,10 +139,12 @@ final class Tenants {
         delete(cluster, name);
         cluster.install(name, backup.users());
         KeyspaceLimits limits = backup.record().getLimits();
+        // As in a real restore, it is above the backup's revision, which a failover may have raised.
+        restoreRevision = Math.max(restoreRevision, backup.record().getRevision()) + RESTORE_GAP;
         KeyspaceAdminOp.Create create = SavedKeyspaces.restoring(
                         SavedKeyspaces.returning(backup.saved(), name, cluster.map, name),
                         backup.record().getRevision(),
-                        ++restored * RESTORE_GAP,
+                        restoreRevision,
                         random.nextInt(1, KeyspaceMirrors.TAG_LIMIT),
                         0)
                 .setLimits(limits)
