@@ -198,7 +198,8 @@ public final class MirrorRun {
                                     : ". The keyspaces of "
                                             + sources.failures().size()
                                             + " shards of the source could not be listed"))
-                    .reason(String.valueOf(causes.get(0).getMessage()))
+                    .reason(String.valueOf(causes.get(0).getMessage())
+                            .replaceFirst("^" + causes.get(0).code().name() + ": ", ""))
                     .advice("")
                     .build();
         }
@@ -248,7 +249,7 @@ public final class MirrorRun {
             String text = switch (status.state()) {
                 case STARTING, FOLLOWING -> "";
                 case WAITING -> options.once() || !follower.hasOwned() ? "is not mirrored. " + cause : "";
-                case PROMOTED -> "was promoted, and is left out";
+                case PROMOTED -> "was promoted, so it is no longer mirrored";
                 case LEFT_OUT -> "is left out. " + cause;
                 case STOPPED -> "is not mirrored. " + cause;
             };

@@ -32,7 +32,7 @@ public final class BackupReport {
 
     /** For example {@code 1 000 records (1.5 MiB), digest 12ab...}. */
     public static String summarize(Manifest manifest) {
-        return Sizes.count(manifest.digest().records()) + " records (" + Sizes.bytes(manifest.fileBytes())
+        return Sizes.count(manifest.digest().records(), "record") + " (" + Sizes.bytes(manifest.fileBytes())
                 + (manifest.base() == null ? "" : " of changes") + "), digest "
                 + manifest.digest().hex()
                 + (manifest.keyspaces().isEmpty()

@@ -49,7 +49,7 @@ final class ChangeNotices {
     }
 
     private static void addDown(ClusterState state, ServerId server, List<String> notices) {
-        if (state.stateOf(server) == ServerState.DOWN) {
+        if (state.stateOf(server) == ServerState.DOWN && !state.shardsOn(server).isEmpty()) {
             notices.add("The server is DOWN: its replicas are rebuilt from other replicas. If it returns, the"
                     + " remaining ones are moved off it. If it will not return, run ringkv server remove,"
                     + " which needs --force until the drain has finished.");

@@ -131,6 +131,16 @@ class AdminHandlerTest extends AdminHandlerFixture {
     }
 
     @Test
+    void drainingADownServerWithoutReplicasNeedsNoAdvice() {
+        propose(Clusters.register(5), 0);
+        tick(5, 1, 2, 3, 4, 5);
+        tick(60, 1, 2, 3, 4);
+        assertThat(stateOf(5)).isEqualTo(ServerState.DOWN);
+
+        assertThat(change(drain("s5", true)).getNoticesList()).isEmpty();
+    }
+
+    @Test
     void forceNeedsReplicasThatAreWellNotOnlyServersThatAreThere() {
         tick(60, 1, 2, 3);
         assertThat(stateOf(4)).isEqualTo(ServerState.DOWN);
