@@ -9,7 +9,11 @@ labs=()
 # Other background processes of the script, which are killed at its end.
 others=()
 
-cluster() { "$here/cluster" "$@" --dir "$place/cluster"; }
+cluster() {
+  # Otherwise the cluster that creates the class data archive would run beside the scenario.
+  [ "$1" != up ] || RINGKV_CLASS_DATA=${RINGKV_CLASS_DATA:-archive} "$here/ringkv" version >/dev/null
+  "$here/cluster" "$@" --dir "$place/cluster"
+}
 ringkv() { "$here/ringkv" "$@" --endpoints "$(cluster endpoints)"; }
 pid_of() { cut -d ' ' -f 1 "$place/cluster/$1/pid"; }
 
