@@ -220,6 +220,7 @@ final class FaultScriptsIT {
     @ValueSource(strings = {"managers-gone", "late-retries"})
     void leavesNoLabBehindWhenInterrupted(String scenario) throws Exception {
         machine.script("ringkv", """
+                        [ "$1" != version ] || exit 0
                         while [ "$1" != --out ]; do shift; done
                         mkdir -p "$2"
                         touch "$2/doctor.json"
@@ -269,6 +270,7 @@ final class FaultScriptsIT {
 
     private Finished runScenarioWhoseLabExitsWith(int code) throws Exception {
         machine.script("ringkv", """
+                        [ "$1" != version ] || exit 0
                         while [ "$1" != --out ]; do shift; done
                         trap 'exit %d' TERM
                         mkdir -p "$2"
