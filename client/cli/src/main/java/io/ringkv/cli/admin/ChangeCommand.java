@@ -57,6 +57,18 @@ abstract class ChangeCommand extends ClientCommand {
     abstract String describe(ChangeReply reply);
 
     static void print(ChangeReply reply, String sentence, Console console) {
+        printResult(reply, sentence, console);
+        printNotices(reply, console);
+    }
+
+    /** In JSON, the notices are part of the result. */
+    static void printNotices(ChangeReply reply, Console console) {
+        if (!console.json()) {
+            reply.getNoticesList().forEach(console::say);
+        }
+    }
+
+    static void printResult(ChangeReply reply, String sentence, Console console) {
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();
             document.put("changed", reply.getChanged());
@@ -70,6 +82,5 @@ abstract class ChangeCommand extends ClientCommand {
             return;
         }
         console.line(sentence);
-        reply.getNoticesList().forEach(console::say);
     }
 }

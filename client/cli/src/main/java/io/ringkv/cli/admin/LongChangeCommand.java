@@ -32,11 +32,15 @@ abstract class LongChangeCommand extends PlannedChangeCommand {
     @Override
     int execute(RingKvClient client, Console console) throws Exception {
         ChangeReply reply = change(client);
-        if (wait) {
-            new ChangeWaiter(client, console, context().errTerminal(), timeout())
-                    .await(status -> progress(status, reply), "To stop it: " + howToStop() + ".");
+        if (!wait) {
+            print(reply, describe(reply), console);
+            return 0;
         }
-        print(reply, wait ? describeComplete(reply) : describe(reply), console);
+        // The notices describe the cluster before the change.
+        printNotices(reply, console);
+        new ChangeWaiter(client, console, context().errTerminal(), timeout())
+                .await(status -> progress(status, reply), "To stop it: " + howToStop() + ".");
+        printResult(reply, describeComplete(reply), console);
         return 0;
     }
 

@@ -104,6 +104,19 @@ final class AdminCommandsTest {
     }
 
     @Test
+    void printsTheNoticesBeforeItWaits() {
+        client.changeReply = ChangeReply.newBuilder()
+                .setChanged(true)
+                .addNotices("The server is DOWN.")
+                .build();
+        client.status = status(ServerState.SERVER_STATE_DRAINING, 4, 2);
+
+        CommandRun run = CommandRun.of(client, "server", "drain", "s4", "--wait", "--timeout", "10ms");
+
+        assertThat(run.err()).startsWith("The server is DOWN.\n").containsOnlyOnce("DOWN.");
+    }
+
+    @Test
     void waitsUntilAllShardsHaveTheirReplicas() {
         client.status = status(ServerState.SERVER_STATE_ACTIVE, 4, 1);
         CommandRun tooFew =
