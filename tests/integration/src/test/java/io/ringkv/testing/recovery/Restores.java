@@ -181,7 +181,9 @@ final class Restores {
     }
 
     private boolean mayGetLaterFence(String name, Map<String, String> saved) {
-        return run.hasPromoted && name.equals(Tenants.SOURCE) && !saved.containsKey(Contents.STATE);
+        boolean hasSuccessor =
+                (run.hasPromoted && name.equals(Tenants.SOURCE)) || (run.hasGoneBack && name.equals(Tenants.STANDBY));
+        return hasSuccessor && !saved.containsKey(Contents.STATE);
     }
 
     /** The command names each difference between the two, whichever of them has more. */

@@ -15,6 +15,9 @@ final class Run {
     /** From then on, an archive may know of a fence that is later than a point. */
     boolean hasPromoted;
 
+    /** From then on, an archive may show that a promoted standby has become a mirror again, which counts as a fence. */
+    boolean hasGoneBack;
+
     static final List<String> PREFIXES = List.of("app/user/", "app/cart/", "app/{jobs}/");
 
     /** Ends a run, because the model no longer describes the store. */

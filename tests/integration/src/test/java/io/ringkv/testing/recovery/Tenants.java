@@ -115,6 +115,7 @@ final class Tenants {
             applications.deleteKeyspace(STANDBY, false);
         }
         run.requireSuccess(mirrorOnce());
+        run.hasGoneBack |= run.hasPromoted;
         SortedMap<String, String> standby = keyspaces().computeIfAbsent(STANDBY, first -> new TreeMap<>());
         standby.keySet().removeIf(Contents::isData);
         source.keySet().stream()
