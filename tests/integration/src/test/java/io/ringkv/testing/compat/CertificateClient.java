@@ -24,8 +24,16 @@ public final class CertificateClient {
 
     /** @param tls the directory of the cluster's CA */
     public CertificateClient(Path tls, String commonName) throws IOException, GeneralSecurityException {
-        new CertificateAuthority(tls, Instant.now(), new SecureRandom())
-                .issueClient("user", commonName, Duration.ofDays(1));
+        this(tls, commonName, Instant.now());
+    }
+
+    /** With a certificate that was issued at this time, and is still valid. */
+    CertificateClient(Path tls, String commonName, Instant issued) throws IOException, GeneralSecurityException {
+        new CertificateAuthority(tls, issued, new SecureRandom())
+                .issueClient(
+                        "user",
+                        commonName,
+                        Duration.between(issued, Instant.now()).plusDays(1));
         Certificate own = PemFile.read(tls.resolve("user.crt")).certificates().get(0);
         KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
         store.load(null, null);

@@ -71,6 +71,16 @@ record NodeData(RingKvClient client, String etcd, String redis) {
         }
     }
 
+    /** Changes that need only level 3, on both shards and in the keyspace. */
+    void writeWhileANodeIsDown() {
+        BlockingRingKvClient blocking = client.blocking();
+        for (int i = 0; i < 30; i++) {
+            blocking.put("missed/" + i, "value " + i, LongTimeouts.WRITE);
+            blocking.delete(Bytes.utf8("2/" + i), LongTimeouts.WRITE);
+        }
+        put("overwritten", "missed", 0);
+    }
+
     /**
      * A transaction that is uploaded in parts, a deletion that needs a sweep, the pin of a reader, an alarm, and a user
      * of the keyspace with a right on a range.

@@ -43,6 +43,10 @@ final class Recorder {
                 case "write-nodes" -> NodeData.ofFirstNode(client).write(Integer.parseInt(args[2]));
                 case "write-tenant" -> TenantData.ofFirstNode(client).write();
                 case "describe-nodes" -> describeNodes(client, args[1], path);
+                case "write-lagging" -> {
+                    NodeData.ofFirstNode(client).writeWhileANodeIsDown();
+                    describeKeys(client, path);
+                }
                 case "write-recovery" -> RecoveryData.ofFirstNode(client).write(Integer.parseInt(args[2]));
                 case "describe-point" ->
                     Files.write(path, RecoveryData.ofFirstNode(client).describe());
@@ -73,11 +77,15 @@ final class Recorder {
         }
     }
 
-    private static void describeNodes(RingKvClient client, String endpoints, Path path) throws IOException {
+    private static void describeKeys(RingKvClient client, Path path) throws IOException {
         NodeData data = NodeData.ofFirstNode(client);
         Files.write(Path.of(path + "-state.txt"), StoredData.describe(client));
         Files.write(Path.of(path + "-current.txt"), data.describeCurrent());
         Files.write(Path.of(path + "-history.txt"), data.describeHistory());
+    }
+
+    private static void describeNodes(RingKvClient client, String endpoints, Path path) throws IOException {
+        describeKeys(client, path);
         Files.write(Path.of(path + "-json-fields.txt"), NodeData.jsonFields(endpoints));
         Files.write(
                 Path.of(path + "-tenant.txt"), TenantData.ofFirstNode(client).describeContent());

@@ -32,6 +32,11 @@ record Release(Path directory) {
         return all().stream().filter(release -> !release.equals(first())).toList();
     }
 
+    /** The previous release, from which a rolling upgrade comes. */
+    static Release latest() throws IOException {
+        return all().getLast();
+    }
+
     /** From the lowest feature level to the highest. */
     static List<Release> all() throws IOException {
         Map<Release, Integer> levels = new LinkedHashMap<>();
@@ -98,6 +103,16 @@ record Release(Path directory) {
     /** Whether its data set {@code mirrors} has {@link ShopData} and a mirror of it, as from release 0.6 on. */
     boolean hasShop() {
         return Files.exists(directory.resolve("mirrors-access.txt"));
+    }
+
+    /** Whether the name of that tenant had an earlier owner, as from release 0.7 on. */
+    boolean hasFormerShop() {
+        return Files.exists(directory.resolve("mirrors-former-owner.txt"));
+    }
+
+    /** The only release with the data set {@code lagging}: its nodes run at level 3, and n3 lacks the last writes. */
+    static Release withLaggingNode() {
+        return new Release(SourceTree.path("tests/integration/src/test/resources/compat/ecaa0fb"));
     }
 
     /** Unpacks a data set, such as {@code killed} or {@code backup}. */

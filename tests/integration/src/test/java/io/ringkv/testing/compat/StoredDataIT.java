@@ -278,6 +278,11 @@ final class StoredDataIT {
             throws IOException {
         Path data = Files.createDirectory(directory.resolve("data"));
         release.unzip("recovery", data, true);
+        try (Stream<Path> files = Files.walk(data)) {
+            assertThat(files.anyMatch(file -> String.valueOf(file.getParent()).endsWith(".feed")))
+                    .as("the archive has to continue from a feed")
+                    .isEqualTo(Feature.FEEDS.isActive(release.level()));
+        }
         Path archive = Files.createDirectory(directory.resolve("archive"));
         release.unzip("archive", archive, true);
         // The time since a deletion counts against the TTLs of its keys, so the node starts ten minutes after the
@@ -399,6 +404,13 @@ final class StoredDataIT {
             assertThat(ShopData.READS)
                     .map(read -> ShopData.result(app.post(ShopData.ETCD, read)))
                     .isEqualTo(access);
+            if (release.hasFormerShop()) {
+                Instant beforeDeletion =
+                        Instant.parse(release.lines("mirrors-former-owner.txt").getFirst());
+                CertificateClient former = new CertificateClient(cluster.tlsDirectory(), "shop/app", beforeDeletion);
+                assertThat(ShopData.result(former.post(ShopData.ETCD, ShopData.READS.getFirst())))
+                        .contains("certificate");
+            }
         }
     }
 
