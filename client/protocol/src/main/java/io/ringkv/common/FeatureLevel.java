@@ -9,7 +9,7 @@ public final class FeatureLevel {
     /** The level of the first release, and of every empty log. */
     public static final int LOWEST = 1;
 
-    public static final int HIGHEST = 7;
+    public static final int HIGHEST = 8;
 
     private FeatureLevel() {}
 
