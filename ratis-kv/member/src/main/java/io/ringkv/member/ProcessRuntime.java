@@ -9,6 +9,7 @@ import io.ringkv.gateway.Health;
 import io.ringkv.gateway.api.KeyspaceRoutes;
 import io.ringkv.gateway.console.MetricsRoute;
 import io.ringkv.gateway.console.WebConsole;
+import io.ringkv.member.migration.OlderClusterCheck;
 import io.ringkv.memory.PortMemory;
 import io.ringkv.metrics.ProcessMetrics;
 import io.ringkv.process.CloseStack;
@@ -112,6 +113,7 @@ public final class ProcessRuntime<I> {
         this.waiting = new WaitReason(clock);
         health.explainWith(waiting::text);
         health.addLiveness("no-fatal-error", () -> !failure.isDone());
+        OlderClusterCheck.whileRunning(newLane(), maps, loops, failure::complete);
     }
 
     /**

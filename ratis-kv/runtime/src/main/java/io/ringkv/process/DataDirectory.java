@@ -97,6 +97,15 @@ public final class DataDirectory<I> implements AutoCloseable {
         }
     }
 
+    /** The format of a directory's identity file, read like {@link #peek}; 0 if that fails. */
+    public static int peekFormat(Path directory, IdentityFormat<?> format) {
+        try {
+            return read(directory, directory.resolve(IDENTITY), format).level();
+        } catch (IOException | RingKvException noneOrUnusable) {
+            return 0;
+        }
+    }
+
     /** Runs before the lock is taken, so that nothing is written into a directory that belongs to something else. */
     private static void refuseForeign(Path path, IdentityFormat<?> format) throws IOException {
         if (Files.exists(path.resolve(IDENTITY))) {

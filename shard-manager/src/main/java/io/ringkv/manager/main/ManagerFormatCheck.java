@@ -1,16 +1,24 @@
 package io.ringkv.manager.main;
 
+import com.google.common.collect.Lists;
+import io.ringkv.manager.identity.KnownAddresses;
+import io.ringkv.manager.identity.ManagerIdentity;
 import io.ringkv.manager.identity.ManagerIdentityFormat;
 import io.ringkv.manager.log.EntryCodec;
 import io.ringkv.manager.log.SnapshotCodec;
 import io.ringkv.manager.state.message.UnreadableLogException;
 import io.ringkv.member.FormatCheck;
+import io.ringkv.member.migration.OlderClusterCheck;
+import io.ringkv.process.DataDirectory;
+import io.ringkv.rpc.support.HostPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the {@link FormatCheck} on every versioned file of a manager. */
+/** Checks before a manager starts that this release can work with its files and with its cluster. */
 public final class ManagerFormatCheck {
     private ManagerFormatCheck() {}
 
@@ -23,6 +31,22 @@ public final class ManagerFormatCheck {
                     file -> newerPart(Files.readAllBytes(file), SnapshotCodec::decode),
                     entry -> newerPart(entry, EntryCodec::decode));
         }
+    }
+
+    /** Runs the {@link OlderClusterCheck} with the peers in the settings and in the data directory. */
+    static void refuseOlderCluster(ManagerConfig config) {
+        Path directory = config.dataDirectory();
+        ManagerIdentity identity = DataDirectory.peek(directory, new ManagerIdentityFormat());
+        List<String> peers = new ArrayList<>(Lists.transform(config.process().join(), HostPort::toString));
+        if (identity != null && identity.bootstrapRecord() != null) {
+            peers.addAll(identity.bootstrapRecord().clientAddresses());
+        }
+        peers.addAll(KnownAddresses.read(directory).all());
+        OlderClusterCheck.beforeStart(
+                DataDirectory.peekFormat(directory, new ManagerIdentityFormat()),
+                identity == null ? null : identity.cluster(),
+                peers,
+                config.process().tls());
     }
 
     private static @Nullable String newerPart(byte[] bytes, Consumer<byte[]> decoder) {

@@ -231,6 +231,9 @@ public final class ManagerProcess implements AutoCloseable {
     private static ManagerProcess start(
             ManagerConfig config, @Nullable Node node, NanoClock clock, InstantSource wallClock) {
         ManagerFormatCheck.run(config.dataDirectory());
+        if (node == null) {
+            ManagerFormatCheck.refuseOlderCluster(config);
+        }
         return ProcessRuntime.start(Role.MANAGER, closing -> {
             ManagerProcess process = new ManagerProcess(config, node, clock, wallClock, closing);
             process.runtime.health().setRunning(true);

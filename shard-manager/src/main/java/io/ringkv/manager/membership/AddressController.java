@@ -2,9 +2,9 @@ package io.ringkv.manager.membership;
 
 import static io.ringkv.process.address.ManagerAddressBook.isSamePlace;
 
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.manager.control.ClusterLog;
@@ -166,7 +166,7 @@ public final class AddressController implements ManagerDiscovery.Owner {
         List<ManagerRecord> moved = new ArrayList<>();
         for (ManagerRecord member : state.managers().members()) {
             ManagerRecord current = member.id().equals(self.id()) ? self : book.current(member);
-            if (!isSamePlace(current, member) && Feature.ADDRESS_CHANGES.isActive(state.level())) {
+            if (!isSamePlace(current, member) && !Migration.isPending(state.level())) {
                 moved.add(current);
             }
         }

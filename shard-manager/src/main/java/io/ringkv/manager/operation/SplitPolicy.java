@@ -1,6 +1,5 @@
 package io.ringkv.manager.operation;
 
-import io.ringkv.common.Feature;
 import io.ringkv.manager.proto.StoredOperations;
 import io.ringkv.manager.proto.StoredSplitPolicy;
 
@@ -40,22 +39,17 @@ public record SplitPolicy(boolean isOn, long bytes, boolean grows) {
         this(isOn, bytes, false);
     }
 
-    /** A policy whose size grows. */
+    /**
+     * A policy whose size grows. It starts larger with three replicas, whose snapshots link the tables instead of
+     * copying them.
+     */
     public static SplitPolicy growing(boolean isOn, int replicationFactor) {
-        return new SplitPolicy(isOn, firstBytes(Feature.GROWING_SPLIT_SIZE.level(), replicationFactor), true);
+        return new SplitPolicy(isOn, replicationFactor >= 3 ? GIB : INITIAL.bytes, true);
     }
 
     /** Turns splitting on for a new cluster, and keeps a size that was set before. */
-    public SplitPolicy forNewCluster(int level, int replicationFactor) {
-        return equals(INITIAL)
-                ? new SplitPolicy(
-                        true, firstBytes(level, replicationFactor), Feature.GROWING_SPLIT_SIZE.isActive(level))
-                : new SplitPolicy(true, bytes, grows);
-    }
-
-    /** Shards may be larger where their snapshots link the tables instead of copying them. */
-    private static long firstBytes(int level, int replicationFactor) {
-        return Feature.LINKED_SNAPSHOTS.isActive(level) && replicationFactor >= 3 ? GIB : INITIAL.bytes;
+    public SplitPolicy forNewCluster(int replicationFactor) {
+        return equals(INITIAL) ? growing(true, replicationFactor) : new SplitPolicy(true, bytes, grows);
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.ringkv.manager.recovery;
 
 import io.ringkv.auth.rules.Policy;
-import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -365,7 +364,7 @@ final class GroupPlanner {
             notes.add("Without a survivor, a pause of operations, maintenance, and the drain of a DOWN server are"
                     + " forgotten.");
         }
-        if (!survivor.exists() && Feature.SPLITS.isActive(map.activeLevel())) {
+        if (!survivor.exists()) {
             notes.add("Automatic splitting is off, with the default size; see ringkv cluster set.");
         }
         if (survivor.operations().paused()) {

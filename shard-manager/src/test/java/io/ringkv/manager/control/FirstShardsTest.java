@@ -2,6 +2,7 @@ package io.ringkv.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.manager.log.SnapshotCodec;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterSettings;
@@ -9,7 +10,6 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.command.CreateCluster;
-import io.ringkv.manager.state.command.server.RegisterServer;
 import org.junit.jupiter.api.Test;
 
 /** Three servers with 32 cores each, which ask for eight shards. */
@@ -19,7 +19,7 @@ final class FirstShardsTest extends LeadingManager {
 
     @Test
     void coresAddShards() {
-        start(DEFAULTS, 2, 100);
+        start(DEFAULTS, 100);
 
         assertThat(log.state().shards()).hasSize(8);
         assertThat(log.state().operations().splitPolicy().isOn()).isTrue();
@@ -27,22 +27,14 @@ final class FirstShardsTest extends LeadingManager {
 
     @Test
     void coresAddNoShardsThatTheMemoryCannotHold() {
-        start(DEFAULTS, 2, 5);
+        start(DEFAULTS, 5);
 
         assertThat(log.state().shards()).hasSize(4);
     }
 
     @Test
     void aGivenNumberStays() {
-        start(EXACT, 2, 100);
-
-        assertThat(log.state().shards()).hasSize(2);
-        assertThat(log.state().operations().splitPolicy().isOn()).isFalse();
-    }
-
-    @Test
-    void levelOneGetsTheMinimumAndNoSplits() {
-        start(DEFAULTS, 1, 100);
+        start(EXACT, 100);
 
         assertThat(log.state().shards()).hasSize(2);
         assertThat(log.state().operations().splitPolicy().isOn()).isFalse();
@@ -66,12 +58,12 @@ final class FirstShardsTest extends LeadingManager {
         return new BootstrapRecord(usual.cluster(), usual.managerGroup(), usual.managers(), wanted);
     }
 
-    private void start(ClusterSettings wanted, int level, int replicasMax) {
+    private void start(ClusterSettings wanted, int replicasMax) {
         BootstrapRecord record = recordWith(wanted);
         lead(record);
-        record.managers().forEach(manager -> controller.upgrade().managers().supports(manager.id(), level));
+        managersSupport(FeatureLevel.HIGHEST, 1, 2, 3);
         for (int number = 1; number <= 3; number++) {
-            propose(new RegisterServer(id(number), "", Clusters.addresses(number), "", "2.0", level));
+            register(number);
             Server server = server(number);
             server.allowsReplicas(replicasMax);
             server.vitals = server.vitals.toBuilder().setCores(32).build();

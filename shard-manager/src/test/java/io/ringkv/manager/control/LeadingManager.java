@@ -3,6 +3,7 @@ package io.ringkv.manager.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
@@ -17,6 +18,7 @@ import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.command.CreateCluster;
+import io.ringkv.manager.state.command.server.RegisterServer;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.DigestAt;
@@ -78,10 +80,21 @@ abstract class LeadingManager {
     }
 
     void register(int number) {
-        propose(Clusters.register(number));
+        register(number, FeatureLevel.HIGHEST);
+    }
+
+    void register(int number, int levelHighest) {
+        propose(new RegisterServer(id(number), "", Clusters.addresses(number), "", "1.0", levelHighest));
+    }
+
+    void managersSupport(int level, int... numbers) {
+        for (int number : numbers) {
+            controller.upgrade().managers().supports(new ManagerId(number), level);
+        }
     }
 
     void join(int... numbers) {
+        managersSupport(FeatureLevel.HIGHEST, 1, 2, 3);
         for (int number : numbers) {
             register(number);
             server(number).beat();

@@ -26,7 +26,6 @@ import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.command.SettleLeaders;
 import io.ringkv.manager.state.command.operation.StartOperation;
 import io.ringkv.manager.state.command.server.MarkServer;
-import io.ringkv.manager.state.command.server.RegisterServer;
 import io.ringkv.manager.state.message.SplitMessages;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ChangeReply;
@@ -60,18 +59,8 @@ class SplitControlTest extends LeadingManager {
             log, (command, term, epoch) -> log.propose(new LoggedCommand(2, 1, SELF, term, epoch, command)));
 
     @Test
-    void logsNothingAboutSplitsAtLevelOne() {
-        start(1, true);
-        int entries = log.entries.size();
-
-        assertThatThrownBy(() -> split(1, false)).hasMessageContaining("feature level 2");
-        assertThatThrownBy(() -> set(SetAutoSplit.newBuilder().setOn(true))).hasMessageContaining("feature level 2");
-        assertThat(log.entries).hasSize(entries);
-    }
-
-    @Test
     void letsTheClientRepeatASplitThatMeetsALeadershipTransfer() {
-        start(2, false);
+        start(false);
         OperationOrder transfer = new OperationOrder(
                 OperationKind.TRANSFER_LEADER, new ShardId(1), null, id(2), "test", Requester.POLICY);
         var unused = log.propose(new LoggedCommand(2, 1, SELF, controller.term(), 0, new StartOperation(transfer)));
@@ -86,7 +75,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void doesNotSplitAShardForItsHistoryOrThatOfItsKeyspaces() {
-        start(2, false);
+        start(false);
         set(SetAutoSplit.newBuilder().setSize("256MiB").setOn(true));
         KeyspaceRecord busy = KeyspaceRecord.newBuilder()
                 .setDataBytes(MIB)
@@ -113,7 +102,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void doesNotSplitAShardForTheSizeOfOneKeyspace() {
-        start(2, false);
+        start(false);
         set(SetAutoSplit.newBuilder().setSize("256MiB").setOn(true));
         KeyspaceRecord large = KeyspaceRecord.newBuilder()
                 .setDataBytes(300 * MIB)
@@ -135,7 +124,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void splitsALargeShardOnlyAfterAutomaticSplittingIsTurnedOn() {
-        start(2, false);
+        start(false);
         edit(2, report -> report.setDataBytes(300 * MIB));
         pass(20);
         assertThat(log.state().operations().split()).isNull();
@@ -153,16 +142,8 @@ class SplitControlTest extends LeadingManager {
     }
 
     @Test
-    void aGrowingSizeWaitsForLevelFour() {
-        start(3, true);
-
-        assertThatThrownBy(() -> set(SetAutoSplit.newBuilder().setSize("auto")))
-                .hasMessageContaining("feature level 4");
-    }
-
-    @Test
     void serversWithFourReplicasKeepLargeShardsUntilASizeIsSet() {
-        start(4, true, 4);
+        start(true, 4);
         edit(2, report -> report.setDataBytes(3_000 * MIB));
         set(SetAutoSplit.newBuilder().setOn(false));
         set(SetAutoSplit.newBuilder().setOn(true));
@@ -181,7 +162,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void aBusyShardIsSplitWhateverTheSplitSize() {
-        start(4, true, 4);
+        start(true, 4);
 
         load(5, 180);
 
@@ -190,7 +171,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void aLargeShardIsSplitOnlyWithAnEarlyCopyAndNotAgainAtOnce() {
-        start(4, true);
+        start(true);
         edit(1, report -> report.setDataBytes(12_000 * MIB));
         pass(4);
         long epoch = fence().epoch();
@@ -221,7 +202,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void namesTheLimitThatPreventsASplit() {
-        start(2, true);
+        start(true);
         server(3).allowsReplicas(2);
         edit(1, report -> report.setDataBytes(2_000 * MIB));
         pass(20);
@@ -263,7 +244,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void splitsABusyShardAtTheMedianButNamesAHotTag() {
-        start(2, true);
+        start(true);
         load(90, 100);
         assertThat(status().getShards(0).getHotSpot()).as("not yet for long").isEmpty();
 
@@ -279,7 +260,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void countsTheChildsHalfOnceAndStopsSplittingAHashTag() {
-        start(2, true);
+        start(true);
         edit(1, report -> report.setKeys(100).setDataBytes(400 * MIB));
         applySplit(7);
         createChild(report -> report.setKeys(30).setDataBytes(10 * MIB));
@@ -300,7 +281,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void repairsNothingOfAnUnbornChildAndExplainsItByTheSplit() {
-        start(2, false);
+        start(false);
         long operation = split(1, false).getOperation();
         applySplit(Objects.requireNonNull(order().split()), operation);
 
@@ -347,7 +328,7 @@ class SplitControlTest extends LeadingManager {
     }
 
     private Operation fenceForSplit() {
-        start(2, false);
+        start(false);
         split(1, false);
         return fence();
     }
@@ -371,7 +352,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void createsNoFirstReplicaFromAHandoverThatARecoveryMade() {
-        start(2, false);
+        start(false);
         applySplit(0);
 
         assertThat(server(1).beat()).noneMatch(Instruction::hasCreateChild);
@@ -379,7 +360,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void recoversAnUnbornChildFromTheHandoverAndItsParentWithTheSplit() {
-        start(2, false);
+        start(false);
         applySplit(7);
         Instruction first = instruction(Instruction::hasCreateChild);
         assertThat(first.getReplicaEpoch()).isEqualTo(2);
@@ -433,7 +414,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void splitsOffTheKeyspacesBelowALargeOne() {
-        start(2, true);
+        start(true);
         reportKeyspaces(1, 200 * MIB);
         pass(20);
         assertThat(log.state().operations().split()).isNull();
@@ -447,7 +428,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void splitsOffABusyKeyspaceThatHasOthersOnlyAboveIt() {
-        start(2, true);
+        start(true);
         Token busy = reportKeyspaces(0, 1).get(0);
 
         for (int tick = 0; tick < 180 && log.state().operations().split() == null; tick++) {
@@ -464,22 +445,18 @@ class SplitControlTest extends LeadingManager {
         assertThat(Objects.requireNonNull(order().split()).token()).isEqualTo(busy);
     }
 
-    private void start(int level, boolean autoSplit) {
-        start(level, autoSplit, 2);
+    private void start(boolean autoSplit) {
+        start(autoSplit, 2);
     }
 
-    private void start(int level, boolean autoSplit, int shards) {
+    private void start(boolean autoSplit, int shards) {
         BootstrapRecord record = Clusters.bootstrapRecord(3, shards, 3);
         lead(new BootstrapRecord(
                 record.cluster(),
                 record.managerGroup(),
                 record.managers(),
                 record.settings().withAutoSplit(autoSplit)));
-        record.managers().forEach(manager -> controller.upgrade().managers().supports(manager.id(), level));
-        for (int number = 1; number <= 3; number++) {
-            propose(new RegisterServer(id(number), "", Clusters.addresses(number), "", "2.0", level));
-            server(number).beat();
-        }
+        join(1, 2, 3);
         pass(4);
         for (int shard = 1; shard <= shards; shard++) {
             edit(

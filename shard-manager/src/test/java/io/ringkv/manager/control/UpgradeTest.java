@@ -22,11 +22,9 @@ import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.command.RaiseLevel;
-import io.ringkv.manager.state.command.SetLeaderZones;
 import io.ringkv.manager.state.command.membership.RegisterStandby;
 import io.ringkv.manager.state.command.membership.StartManagerChange;
 import io.ringkv.manager.state.command.server.MarkServer;
-import io.ringkv.manager.state.command.server.RegisterServer;
 import io.ringkv.manager.state.command.server.RemoveServer;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
@@ -40,6 +38,7 @@ import org.junit.jupiter.api.Test;
 
 /** The leading manager raises the feature level only when every member can read it, and then finishes the upgrade. */
 class UpgradeTest extends LeadingManager {
+    private static final int PREVIOUS = HIGHEST - 1;
 
     @Test
     void aNewClusterIsPlacedAtTheHighestLevelOnceAllManagersHaveReported() {
@@ -60,26 +59,26 @@ class UpgradeTest extends LeadingManager {
     }
 
     @Test
-    void aNewClusterWithAnOlderManagerIsPlacedAtOnceAtLevel1() {
+    void aNewClusterWithAnOlderManagerIsPlacedAtOnceAtItsLevel() {
         lead(Clusters.bootstrapRecord(3, 2, 3));
         managersSupport(HIGHEST, 1, 2);
-        managersSupport(1, 3);
+        managersSupport(PREVIOUS, 3);
         joinWithLevel(HIGHEST, 1, 2, 3);
 
-        assertPlacedAtLevel1();
+        assertPlacedAtPreviousLevel();
     }
 
     @Test
-    void aNewClusterWithAServerOfLevel2IsPlacedAtLevel2() {
-        placeAtLevel2();
+    void aNewClusterWithAnOlderServerIsPlacedAtItsLevel() {
+        placeWithAnOlderServer();
 
-        assertThat(log.state().activeLevel()).isEqualTo(2);
+        assertThat(log.state().activeLevel()).isEqualTo(PREVIOUS);
         assertThatThrownBy(this::upgrade).hasMessageContainingAll("SAFETY_REFUSED", "s3");
     }
 
     @Test
     void anUnpublishedSplitKeepsTheLevelFromBecomingActive() {
-        placeAtLevel2();
+        placeWithAnOlderServer();
         joinWithLevel(HIGHEST, 3);
         assertThat(upgrade().getChanged()).isTrue();
         reaches(1, 1);
@@ -90,7 +89,7 @@ class UpgradeTest extends LeadingManager {
                 .computeIfPresent(
                         1, (key, report) -> report.toBuilder().setRangeEpoch(2).build());
         pass(2);
-        assertThat(log.state().activeLevel()).isEqualTo(2);
+        assertThat(log.state().activeLevel()).isEqualTo(PREVIOUS);
 
         // This replica shows that the level was raised before the split.
         reaches(2, 1);
@@ -98,22 +97,22 @@ class UpgradeTest extends LeadingManager {
         assertThat(log.state().activeLevel()).isEqualTo(HIGHEST);
     }
 
-    private void placeAtLevel2() {
+    private void placeWithAnOlderServer() {
         lead(Clusters.bootstrapRecord(3, 2, 3));
         managersSupport(HIGHEST, 1, 2, 3);
         joinWithLevel(HIGHEST, 1, 2);
-        joinWithLevel(2, 3);
+        joinWithLevel(PREVIOUS, 3);
         pass(3);
     }
 
     @Test
-    void aSilentManagerDelaysThePlacementOnlyBriefly() {
+    void aSilentManagerDelaysThePlacementOnlyBrieflyAndLeavesALevelThatIsServed() {
         lead(Clusters.bootstrapRecord(3, 2, 3));
         managersSupport(HIGHEST, 1, 2);
         joinWithLevel(HIGHEST, 1, 2, 3);
         pass(21);
 
-        assertPlacedAtLevel1();
+        assertPlacedAtPreviousLevel();
     }
 
     @Test
@@ -121,29 +120,14 @@ class UpgradeTest extends LeadingManager {
         restartedWithNewRelease();
         pass(30);
 
-        assertPlacedAtLevel1();
+        assertPlacedAtPreviousLevel();
         assertThat(status().getNoticesList()).anyMatch(notice -> notice.contains("ringkv cluster upgrade"));
-    }
-
-    /** A manager of release 0.3 would stop at the entry. */
-    @Test
-    void preferredZonesStayOutOfTheLogBelowTheirLevel() {
-        placeAtLevel2();
-        Applied refused = LevelGuard.propose(
-                        log,
-                        new LoggedCommand(2, 1, Clusters.PROPOSER, 0, 0, new SetLeaderZones(List.of("west"))),
-                        Runnable::run)
-                .toCompletableFuture()
-                .join();
-
-        assertThat(String.valueOf(refused.refusal())).contains("feature level 4");
-        assertThat(commands(SetLeaderZones.class)).isEmpty();
     }
 
     @Test
     void refusesWhileAnOlderServerIsDownUntilItIsRemoved() {
         restartedWithNewRelease();
-        register(4);
+        register(4, PREVIOUS);
         decide(new MarkServer(id(4), ServerState.JOINING, ServerState.ACTIVE));
         decide(new MarkServer(id(4), ServerState.ACTIVE, ServerState.DOWN));
 
@@ -157,12 +141,12 @@ class UpgradeTest extends LeadingManager {
     @Test
     void theInvariantCatchesALevelThatWasRaisedWithAnOlderServerDown() {
         restartedWithNewRelease();
-        register(4);
+        register(4, PREVIOUS);
         decide(new MarkServer(id(4), ServerState.JOINING, ServerState.ACTIVE));
         decide(new MarkServer(id(4), ServerState.ACTIVE, ServerState.DOWN));
         ClusterState before = log.state();
         ManagerEvent event = ManagerEvent.newBuilder()
-                .setLevelRaised(LevelRaisedEvent.newBuilder().setLevel(2))
+                .setLevelRaised(LevelRaisedEvent.newBuilder().setLevel(HIGHEST))
                 .build();
         Applied sabotaged = new Applied(ClusterEvent.of(event).foldInto(before), List.of(event), null);
 
@@ -173,8 +157,8 @@ class UpgradeTest extends LeadingManager {
     @Test
     void refusesWhenAProcessHasGoneBackToTheOlderRelease() {
         restartedWithNewRelease();
-        register(2);
-        managersSupport(1, 3);
+        register(2, PREVIOUS);
+        managersSupport(PREVIOUS, 3);
 
         assertRefused("s2 (ACTIVE); managers that run an older release or have not reported to the leader: m3");
     }
@@ -205,7 +189,7 @@ class UpgradeTest extends LeadingManager {
         propose(new RegisterStandby(new ManagerId(4), "", Clusters.managerAddresses(4)));
 
         assertThat(decide(decided).refusal()).isNotNull();
-        assertThat(log.state().level()).isEqualTo(1);
+        assertThat(log.state().level()).isEqualTo(PREVIOUS);
     }
 
     @Test
@@ -215,11 +199,11 @@ class UpgradeTest extends LeadingManager {
         CompletableFuture<ChangeReply> reply = beginUpgrade(0);
         assertThat(reply).isNotDone();
 
-        register(2);
+        register(2, PREVIOUS);
         log.allApplied.complete(null);
 
         assertThatThrownBy(reply::join).hasMessageContainingAll("SAFETY_REFUSED", "s2 (ACTIVE)");
-        assertPlacedAtLevel1();
+        assertPlacedAtPreviousLevel();
     }
 
     @Test
@@ -229,7 +213,7 @@ class UpgradeTest extends LeadingManager {
         log.leadIn(controller.term() + 1, SELF);
         assertThatThrownBy(beginUpgrade(0)::join).hasMessageContaining("MANAGER_UNAVAILABLE");
 
-        assertPlacedAtLevel1();
+        assertPlacedAtPreviousLevel();
     }
 
     @Test
@@ -247,7 +231,7 @@ class UpgradeTest extends LeadingManager {
         servers.remove(2);
         leadAgain(5);
         pass(2);
-        assertThat(log.state().shardMap().activeLevel()).isEqualTo(1);
+        assertThat(log.state().shardMap().activeLevel()).isEqualTo(PREVIOUS);
         assertThat(status().getNoticesList())
                 .contains("The upgrade to feature level " + HIGHEST + " is waiting for the leaders of shards 2.");
 
@@ -260,7 +244,7 @@ class UpgradeTest extends LeadingManager {
         assertThat(log.state().shardMap().activeLevel()).isEqualTo(HIGHEST);
         assertThat(log.state().ringEpoch()).isEqualTo(ringEpoch + 1);
         assertThat(upgrade().getChanged()).isFalse();
-        assertThat(commands(RaiseLevel.class)).hasSize(1);
+        assertThat(commands(RaiseLevel.class)).extracting(RaiseLevel::level).containsExactly(PREVIOUS, HIGHEST);
     }
 
     @Test
@@ -307,27 +291,22 @@ class UpgradeTest extends LeadingManager {
         return status;
     }
 
-    /** A cluster that was placed by the first release, after all of its processes were restarted. */
+    /** A cluster that was placed by the previous release, after all of its processes were restarted. */
     private void restartedWithNewRelease() {
         lead(Clusters.bootstrapRecord(3, 2, 3));
-        join(1, 2, 3);
+        managersSupport(PREVIOUS, 1, 2, 3);
+        joinWithLevel(PREVIOUS, 1, 2, 3);
         beatAll(2);
         servers.values()
                 .forEach(server -> server.replicas.replaceAll(
-                        (shard, report) -> report.toBuilder().setLevel(1).build()));
+                        (shard, report) -> report.toBuilder().setLevel(PREVIOUS).build()));
         managersSupport(HIGHEST, 1, 2, 3);
         joinWithLevel(HIGHEST, 1, 2, 3);
     }
 
-    private void managersSupport(int level, int... numbers) {
-        for (int number : numbers) {
-            controller.upgrade().managers().supports(new ManagerId(number), level);
-        }
-    }
-
     private void joinWithLevel(int level, int... numbers) {
         for (int number : numbers) {
-            propose(new RegisterServer(id(number), "", Clusters.addresses(number), "", "2.0", level));
+            register(number, level);
             server(number).beat();
         }
     }
@@ -387,15 +366,15 @@ class UpgradeTest extends LeadingManager {
                 .singleElement()
                 .asString()
                 .contains(reason);
-        assertPlacedAtLevel1();
+        assertPlacedAtPreviousLevel();
     }
 
-    private void assertPlacedAtLevel1() {
+    private void assertPlacedAtPreviousLevel() {
         assertThat(log.state().shards().values())
                 .extracting(ManagedShard::level)
-                .containsExactly(1, 1);
+                .containsExactly(PREVIOUS, PREVIOUS);
         assertThat(commands(RaiseLevel.class))
                 .as("entries that an older manager cannot read")
-                .isEmpty();
+                .noneMatch(raise -> raise.level() > PREVIOUS);
     }
 }

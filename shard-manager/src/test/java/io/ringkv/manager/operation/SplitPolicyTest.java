@@ -12,18 +12,11 @@ class SplitPolicyTest {
     private static final long GIB = 1L << 30;
     private static final SplitPolicy GROWING = SplitPolicy.growing(true, 3);
 
-    @ParameterizedTest
-    @CsvSource({"3, 3, 256, 1024", "3, 5, 256, 1024", "2, 3, 256, 256", "3, 1, 256, 256", "3, 3, 64, 64"})
-    void aNewClusterGetsLargeShardsOnlyWhereTheyAreCheap(int level, int replicas, long mibBefore, long mibAfter) {
-        assertThat(new SplitPolicy(false, mibBefore << 20).forNewCluster(level, replicas))
-                .isEqualTo(new SplitPolicy(true, mibAfter << 20));
-    }
-
     @Test
-    void theSizeGrowsFromLevelFourUnlessOneWasSet() {
-        assertThat(SplitPolicy.INITIAL.forNewCluster(4, 3)).isEqualTo(GROWING);
-        assertThat(SplitPolicy.INITIAL.forNewCluster(4, 1)).isEqualTo(new SplitPolicy(true, 256 << 20, true));
-        assertThat(new SplitPolicy(false, GIB).forNewCluster(4, 3).bytesFor(3_000, 3))
+    void theSizeOfANewClusterGrowsUnlessOneWasSet() {
+        assertThat(SplitPolicy.INITIAL.forNewCluster(3)).isEqualTo(GROWING);
+        assertThat(SplitPolicy.INITIAL.forNewCluster(1)).isEqualTo(new SplitPolicy(true, 256 << 20, true));
+        assertThat(new SplitPolicy(false, GIB).forNewCluster(3).bytesFor(3_000, 3))
                 .isEqualTo(GIB);
     }
 

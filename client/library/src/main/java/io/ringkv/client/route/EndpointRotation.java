@@ -144,6 +144,7 @@ final class EndpointRotation {
     RingKvException explain() {
         for (RingKvException problem : problems.values()) {
             if (problem.code() == ErrorCode.WRONG_CLUSTER
+                    || problem.code() == ErrorCode.OPERATION_UNSUPPORTED
                     || (!reachedWithoutMap && FailureStatus.isTlsMismatch(problem))) {
                 return problem;
             }

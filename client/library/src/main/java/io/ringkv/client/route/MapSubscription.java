@@ -10,6 +10,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.health.ClusterConflict;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -195,13 +196,19 @@ public final class MapSubscription implements MapRefresher {
         next.start();
     }
 
-    private void learn(ShardMap map, String from) {
+    /** @param migrates see {@link GetShardMapReply#getMigrates} */
+    private void learn(ShardMap map, boolean migrates, String from) {
         ShardMap known = router.map();
         if (known != null && !known.cluster().equals(map.cluster())) {
             throw new RingKvException(
                     ErrorCode.WRONG_CLUSTER,
                     from + " belongs to cluster " + map.cluster() + ", but this client is connected to cluster "
                             + known.cluster());
+        }
+        // An older release would ignore parts of this client's requests at such a level.
+        if (!migrates && Migration.isPending(map) && map.ringEpoch() > router.ringEpoch()) {
+            throw Migration.servedByOlderRelease(ErrorCode.OPERATION_UNSUPPORTED, from, map.activeLevel())
+                    .build();
         }
         if (router.learn(map)) {
             onLearned.run();
@@ -215,7 +222,10 @@ public final class MapSubscription implements MapRefresher {
         public void onNext(GetShardMapReply reply) {
             loop.execute(() -> {
                 try {
-                    learn(ShardMapMessages.fromMessage(reply.getShardMap()), "The contacted server");
+                    learn(
+                            ShardMapMessages.fromMessage(reply.getShardMap()),
+                            reply.getMigrates(),
+                            "The contacted server");
                 } catch (RingKvException e) {
                     log.warn("event=shard-map-refused reason=\"{}\"", e.getMessage());
                 }
@@ -383,7 +393,7 @@ public final class MapSubscription implements MapRefresher {
 
         private void apply(ShardMapUpdate update) {
             if (update.hasFull()) {
-                learn(ShardMapMessages.fromMessage(update.getFull()), endpoint.toString());
+                learn(ShardMapMessages.fromMessage(update.getFull()), update.getMigrates(), endpoint.toString());
             } else if (update.hasDiff()) {
                 if (router.learn(ShardMapMessages.fromMessage(update.getDiff()))) {
                     onLearned.run();

@@ -1,5 +1,6 @@
 package io.ringkv.common.health;
 
+import io.ringkv.common.migration.Migration;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.PointAge;
@@ -26,6 +27,8 @@ public record ClusterHealth(ClusterStatus status) {
     public enum ClusterProblem {
         NO_MANAGER_LEADER,
         NOT_PLACED,
+        /** Some shards refuse all requests until they have been migrated. */
+        MIGRATING,
         /** The managers' log is older than the servers' shard map. */
         MANAGER_LOG_BEHIND,
         TOO_FEW_MANAGERS
@@ -83,6 +86,8 @@ public record ClusterHealth(ClusterStatus status) {
         return switch (problem) {
             case NO_MANAGER_LEADER -> !status.getComplete();
             case NOT_PLACED -> status.getComplete() && !status.getPlaced();
+            case MIGRATING ->
+                status.getPlaced() && status.getActiveLevel() > 0 && Migration.isPending(status.getActiveLevel());
             case MANAGER_LOG_BEHIND -> status.getManagerBehind();
             case TOO_FEW_MANAGERS -> status.getComplete() && managerGroupSize() < status.getManagersWanted();
         };
@@ -174,6 +179,9 @@ public record ClusterHealth(ClusterStatus status) {
                 return "shard " + shard.getRecord().getShard() + " has " + (isLed(shard) ? "a" : "no") + " leader and "
                         + shard.getHealthyReplicas() + " of " + wanted + " healthy replicas";
             }
+        }
+        if (has(ClusterProblem.MIGRATING)) {
+            return "the shards are being migrated";
         }
         List<String> starting = servers(ServerProblem.STARTING);
         return starting.isEmpty() ? null : "these servers are starting: " + starting;

@@ -69,6 +69,9 @@ final class ClusterProblems {
             problems.add("the shards are not placed yet; the cluster expects " + status.getExpectedServers() + " "
                     + nodes.noun() + "s");
         }
+        if (health.has(ClusterProblem.MIGRATING)) {
+            problems.add("the data of an older release is being migrated");
+        }
         add(
                 "shards whose replicas differ",
                 status.getDisagreementsList().stream()

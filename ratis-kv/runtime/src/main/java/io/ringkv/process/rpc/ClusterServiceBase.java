@@ -85,6 +85,7 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
             ShardMap map = maps.current().orElseThrow(this::notBootstrapped);
             reply.onNext(GetShardMapReply.newBuilder()
                     .setShardMap(ShardMapMessages.toMessage(map))
+                    .setMigrates(true)
                     .build());
             reply.onCompleted();
         } catch (RingKvException e) {

@@ -214,7 +214,7 @@ public final class ShardMapPublisher {
         public ShardMapUpdate toMessage() {
             ShardMapUpdate.Builder update = ShardMapUpdate.newBuilder().setRingEpoch(ringEpoch);
             if (full != null) {
-                update.setFull(ShardMapMessages.toMessage(full));
+                update.setFull(ShardMapMessages.toMessage(full)).setMigrates(true);
             } else if (diff != null) {
                 update.setDiff(ShardMapMessages.toMessage(diff));
             }

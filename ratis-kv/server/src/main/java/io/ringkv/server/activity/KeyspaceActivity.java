@@ -1,7 +1,6 @@
 package io.ringkv.server.activity;
 
 import com.google.common.hash.Hashing;
-import io.ringkv.common.Feature;
 import io.ringkv.common.collect.PersistentMap;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
@@ -133,8 +132,7 @@ public final class KeyspaceActivity {
                 own.add(rated.getOrDefault(token, each));
             }
         });
-        List<KeyspaceRecord> listed = new ArrayList<>(KeyspaceRanking.notable(
-                own, !Feature.MANY_TENANTS.isActive(meta.level()) ? Integer.MAX_VALUE : KeyspaceRanking.LISTED_MAX));
+        List<KeyspaceRecord> listed = new ArrayList<>(KeyspaceRanking.notable(own, KeyspaceRanking.LISTED_MAX));
         KeyspaceRecord hottest =
                 rated.getOrDefault(hot, keyspaces.getOrDefault(hot, KeyspaceRecord.getDefaultInstance()));
         if (meta.range().contains(hot)

@@ -1,8 +1,14 @@
 package io.ringkv.server.main;
 
+import com.google.common.collect.Lists;
 import io.ringkv.common.id.GroupId;
+import io.ringkv.gateway.Gateway;
 import io.ringkv.member.FormatCheck;
+import io.ringkv.member.migration.OlderClusterCheck;
+import io.ringkv.process.DataDirectory;
+import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.agent.ShardMapFile;
+import io.ringkv.server.identity.ServerIdentity;
 import io.ringkv.server.identity.ServerIdentityFormat;
 import io.ringkv.server.raft.OpenedReplica;
 import io.ringkv.server.replica.ReplicaPaths;
@@ -12,9 +18,11 @@ import io.ringkv.shardlog.LogEntry;
 import io.ringkv.store.storage.snapshot.SnapshotVersion;
 import io.ringkv.store.storage.table.TableFiles;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the {@link FormatCheck} on every versioned file of a server. */
+/** Checks before a server starts that this release can work with its files and with its cluster. */
 public final class ServerFormatCheck {
     private ServerFormatCheck() {}
 
@@ -32,6 +40,22 @@ public final class ServerFormatCheck {
                     TableFiles.manifestIn(OpenedReplica.engineDirectory(paths.store(group))),
                     SnapshotVersion::newerPart);
         }
+    }
+
+    /** Runs the {@link OlderClusterCheck} with the peers in the settings and in the stored shard map. */
+    static void refuseOlderCluster(ServerConfig config) {
+        Path directory = config.dataDirectory();
+        ServerIdentity identity = DataDirectory.peek(directory, new ServerIdentityFormat());
+        List<String> peers = new ArrayList<>(Lists.transform(config.process().join(), HostPort::toString));
+        new ShardMapFile(directory.resolve("shard-map"))
+                .read()
+                .map(Gateway::clientAddresses)
+                .ifPresent(peers::addAll);
+        OlderClusterCheck.beforeStart(
+                DataDirectory.peekFormat(directory, new ServerIdentityFormat()),
+                identity == null ? null : identity.cluster(),
+                peers,
+                config.process().tls());
     }
 
     private static @Nullable String newerEntry(byte[] entry) {

@@ -1,6 +1,5 @@
 package io.ringkv.server.raft;
 
-import io.ringkv.common.Feature;
 import io.ringkv.raft.snapshot.LogStatus;
 import io.ringkv.raft.snapshot.SnapshotPolicy;
 import io.ringkv.raft.snapshot.SnapshotReason;
@@ -36,7 +35,7 @@ record ShardSnapshotPolicy(SnapshotPolicy forLog, EngineSettings settings) {
 
     /** Whether the next snapshot is a spare, however many voters the shard has. */
     boolean needsSpare(StoreStatus store) {
-        return !Feature.LINKED_SNAPSHOTS.isActive(store.level())
+        return !store.allowsLinkedSnapshots()
                 || !store.hasHardLinks()
                 || store.dataBytes() <= Math.min(settings.copyBytesMax(), store.roomBytes());
     }
@@ -63,7 +62,7 @@ record ShardSnapshotPolicy(SnapshotPolicy forLog, EngineSettings settings) {
         return voters != 1
                 && (!isSpare
                         || (voters != 2
-                                && Feature.COPIES_AT_CHECKPOINTS.isActive(store.level())
+                                && store.allowsLinkedSnapshots()
                                 && store.dataBytes() <= EngineSettings.DEFAULTS.copyBytesMax()));
     }
 
@@ -104,6 +103,6 @@ record ShardSnapshotPolicy(SnapshotPolicy forLog, EngineSettings settings) {
         return latest.isStale()
                 && latest.kind() != null
                 && latest.kind() != SnapshotKind.SPARE
-                && Feature.LINKED_SNAPSHOTS.isActive(store.level());
+                && store.allowsLinkedSnapshots();
     }
 }

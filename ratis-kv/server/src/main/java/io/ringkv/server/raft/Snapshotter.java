@@ -2,7 +2,6 @@ package io.ringkv.server.raft;
 
 import com.google.common.base.Supplier;
 import com.google.common.base.Suppliers;
-import io.ringkv.common.Feature;
 import io.ringkv.common.time.Deadline;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.division.RatisStateMachine.FinishedSnapshot;
@@ -197,7 +196,7 @@ final class Snapshotter implements SnapshotRules {
     }
 
     private Write start(StoreStatus store) throws EngineFailedException {
-        SnapshotKind kind = !Feature.LINKED_SNAPSHOTS.isActive(store.level())
+        SnapshotKind kind = !store.allowsLinkedSnapshots()
                 ? SnapshotKind.OTHER
                 : isSpare(store) ? SnapshotKind.SPARE : SnapshotKind.LINKED;
         return new Write(engine.snapshot(outbox, kind != SnapshotKind.LINKED), kind);

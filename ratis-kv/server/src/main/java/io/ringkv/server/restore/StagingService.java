@@ -5,13 +5,13 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.ringkv.client.backup.RecordDigest;
-import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.StageReply;
 import io.ringkv.rpc.StageRequest;
@@ -256,9 +256,8 @@ public final class StagingService implements AutoCloseable {
             throw new RingKvException(ErrorCode.STARTING, "The replica of shard " + replica.shard() + " is not open");
         } else if (!meta.frozen()) {
             throw new RingKvException(ErrorCode.RESTORE_ENDED, "Shard " + meta.shard() + " is open to users");
-        } else if (!Feature.STAGED_TABLES.isActive(meta.level())) {
-            throw new RingKvException(
-                    ErrorCode.UNAVAILABLE, "Shard " + meta.shard() + " is still at feature level " + meta.level());
+        } else if (Migration.isPending(meta.level())) {
+            throw Migration.notFinished("Shard " + meta.shard());
         } else if (tooFull != null) {
             throw new RingKvException(ErrorCode.READ_ONLY, tooFull);
         }

@@ -1,6 +1,5 @@
 package io.ringkv.server.upkeep;
 
-import io.ringkv.common.Feature;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.shard.history.FeedPins;
@@ -40,13 +39,6 @@ final class HistoryUpkeep {
                 : shard.summary().keyspacesIn(shard.meta().range()).stream()
                         .filter(KeyspaceOperations::isCompactable)
                         .toList();
-        if (!Feature.HISTORY_ROOM.isActive(shard.meta().level())) {
-            boolean hasHistory =
-                    control.getHistoryOn() && shard.summary().counts().historyBytes() > 0;
-            return TrimOp.newBuilder()
-                    .setAll(!compactable.isEmpty() || (disk.isReadOnly() && hasHistory))
-                    .build();
-        }
         long room = disk.historyRoomBytes();
         // An undo pins what it reads. Its own writes use up the disk, and must not push the rest of its keys out of the
         // history.

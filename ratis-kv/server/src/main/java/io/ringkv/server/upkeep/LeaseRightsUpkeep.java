@@ -5,7 +5,6 @@ import io.ringkv.auth.rules.Policy;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.limit.Limits;
-import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.LeaseOp;
 import io.ringkv.rpc.OperationType;
@@ -45,7 +44,7 @@ final class LeaseRightsUpkeep {
 
     CompletableFuture<NextRun> enforce(LedShard shard) {
         Policy policy = policies.refresh();
-        if (!policy.isEnabled() || !Opcode.FORBID_RENEWAL.isActive(shard.meta().level())) {
+        if (!policy.isEnabled()) {
             return NextRun.nothingDue();
         }
         boolean hasChanged = policy.version() != rulesVersion;

@@ -1,6 +1,5 @@
 package io.ringkv.server.upkeep;
 
-import io.ringkv.common.Feature;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.shardlog.proto.ExpireOp;
 import java.util.HashSet;
@@ -17,9 +16,6 @@ final class SessionUpkeep {
     }
 
     CompletableFuture<NextRun> free(LedShard shard) {
-        if (!Feature.SESSIONS_OF_DELETED_USERS.isActive(shard.meta().level())) {
-            return NextRun.nothingDue();
-        }
         freed.retainAll(policies.deletedUsers());
         for (int user : policies.deletedUsers()) {
             if (shard.reader().usage().sessions().of(user) > 0 && freed.add(user)) {

@@ -3,6 +3,7 @@ package io.ringkv.server.upkeep;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.server.frontend.ShardMapSource;
@@ -188,7 +189,7 @@ public final class ShardUpkeep {
         try {
             ShardReader reader = replica.reader();
             ShardMeta meta = leadership.hasEnded() ? null : reader.meta();
-            if (meta != null) {
+            if (meta != null && !Migration.isPending(meta.level())) {
                 work.accept(new LedShard(
                         replica,
                         reader,
@@ -202,7 +203,7 @@ public final class ShardUpkeep {
         } catch (EngineClosedException | RingKvException stopping) {
             LOG.debug("event=upkeep-skipped shard={}", replica.shard(), stopping);
         }
-        // The shard is new or is stopping, and no entry may follow that would start the next check.
+        // The shard is new, is being migrated or is stopping, and no entry may follow that would start the next check.
         checkExpirySoon();
     }
 

@@ -1,5 +1,7 @@
 package io.ringkv.store.engine;
 
+import io.ringkv.common.Feature;
+
 /**
  * What the choice of a snapshot needs to know about a store.
  *
@@ -9,4 +11,10 @@ package io.ringkv.store.engine;
  * @param mergesLackRoom whether a merge waits for disk space
  */
 public record StoreStatus(
-        int level, long dataBytes, boolean hasHardLinks, long replacedBytes, long roomBytes, boolean mergesLackRoom) {}
+        int level, long dataBytes, boolean hasHardLinks, long replacedBytes, long roomBytes, boolean mergesLackRoom) {
+
+    /** Whether the format of the store allows snapshots that consist of several files. */
+    public boolean allowsLinkedSnapshots() {
+        return Feature.LINKED_SNAPSHOTS.isActive(level);
+    }
+}

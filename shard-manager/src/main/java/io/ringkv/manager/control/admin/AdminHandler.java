@@ -4,6 +4,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.manager.control.ClusterIdCheck;
@@ -101,6 +102,9 @@ public final class AdminHandler {
             ClusterState state = log.state();
             ClusterIdCheck.check(state, IdMessages.optionalClusterId(request.getClusterId()), CLAIM);
             ClusterController leading = requireLeading(controller);
+            if (request.hasChangeAccess() && state.isPlaced() && Migration.isPending(state.activeLevel())) {
+                throw Migration.notFinished("The cluster");
+            }
             ClusterCommand command = commands.apply(state, leading);
             if (command == null) {
                 return CompletableFuture.completedFuture(SplitRequests.describe(

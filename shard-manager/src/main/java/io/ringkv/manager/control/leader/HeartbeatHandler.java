@@ -2,13 +2,12 @@ package io.ringkv.manager.control.leader;
 
 import static com.google.common.base.Preconditions.checkState;
 
-import io.ringkv.common.Feature;
-import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
@@ -19,6 +18,7 @@ import io.ringkv.manager.control.ClusterLog;
 import io.ringkv.manager.control.ProposalOutcome;
 import io.ringkv.manager.control.Proposer;
 import io.ringkv.manager.control.health.HeartbeatCache;
+import io.ringkv.manager.control.migration.MigrationSteps;
 import io.ringkv.manager.liveness.Liveness;
 import io.ringkv.manager.node.NodePolicy;
 import io.ringkv.manager.node.ReadinessRule;
@@ -26,7 +26,6 @@ import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.RegisteredServer;
-import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.manager.state.StateMessages;
 import io.ringkv.manager.state.command.server.RegisterServer;
 import io.ringkv.rpc.HeartbeatReply;
@@ -96,8 +95,9 @@ public final class HeartbeatHandler {
             RegisteredServer known = state.servers().get(command.server());
             if (known != null && known.isPresent() && !command.addresses().hasSameFixedAddressesAs(known.record())) {
                 controller.checkMove(known.record(), request.getBootId());
-                if (!Feature.ADDRESS_CHANGES.isActive(state.level())) {
-                    return refuseMove(reply, command, known.record(), state.level());
+                if (Migration.isPending(state.level())) {
+                    // The log of level 1 would refuse the new addresses for good. The migration goes on without it.
+                    throw Migration.notFinished("The cluster");
                 }
             }
             RegisterServer named = NodePolicy.named(state, command, request.getHostName());
@@ -112,25 +112,6 @@ public final class HeartbeatHandler {
             return done(reply.setRefusal(FailureStatus.toMessage(
                     new RingKvException(ErrorCode.INVALID_ARGUMENT, "The registration is not valid", e))));
         }
-    }
-
-    /** Registers the server's release under its old addresses, so that the cluster can be upgraded without it. */
-    private CompletionStage<RegisterReply> refuseMove(
-            RegisterReply.Builder reply, RegisterServer wanted, ServerRecord known, int level) {
-        RingKvException refusal = RingKvException.builder(ErrorCode.ADDRESS_CHANGED)
-                .sentence("Server " + known.label() + " is registered at " + known.clientAddress()
-                        + " but now advertises " + wanted.addresses().client())
-                .reason(Feature.ADDRESS_CHANGES
-                        .refusal(level, "A change of address")
-                        .sentence())
-                .advice(LevelRefusal.ADVICE + " and start the server again, or restore its old address")
-                .build();
-        RegisterServer inPlace = new RegisterServer(
-                known.id(), "", ServerAddresses.of(known), known.zone(), wanted.version(), wanted.levelHighest());
-        return proposer.propose(inPlace, 0)
-                .handle((applied, failure) -> failure == null
-                        ? reply.setRefusal(FailureStatus.toMessage(refusal)).build()
-                        : registered(reply, known.id(), null, failure));
     }
 
     private static CompletionStage<RegisterReply> done(RegisterReply.Builder reply) {
@@ -191,6 +172,10 @@ public final class HeartbeatHandler {
         }
         if (known == ServerState.REMOVED) {
             throw new RingKvException(ErrorCode.SERVER_REMOVED, "Server " + id + " was removed from the cluster");
+        }
+        if (MigrationSteps.hasMissedRaise(state, state.requireServer(id))) {
+            // Every release answers this code with a new registration, which is refused if the release is too old.
+            throw new RingKvException(ErrorCode.SERVER_NOT_FOUND, "Server " + id + " has to register again");
         }
         HeartbeatCache.Reception reception = controller.heartbeat(id, request);
         if (reception == HeartbeatCache.Reception.TWIN) {

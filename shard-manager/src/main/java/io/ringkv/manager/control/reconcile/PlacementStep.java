@@ -1,6 +1,5 @@
 package io.ringkv.manager.control.reconcile;
 
-import io.ringkv.common.Feature;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.ring.Ring;
@@ -86,7 +85,7 @@ public record PlacementStep(@Nullable PlaceShards command, String waitsFor) {
 
     private static int wantedShards(ClusterState state, HeartbeatCache heartbeats, List<RegisteredServer> servers) {
         ClusterSettings settings = state.requireBootstrapRecord().settings();
-        if (!settings.shardsIsMinimum() || !Feature.SPLITS.isActive(state.level())) {
+        if (!settings.shardsIsMinimum()) {
             return settings.shards();
         }
         List<ShardCount.Cores> cores = new ArrayList<>();

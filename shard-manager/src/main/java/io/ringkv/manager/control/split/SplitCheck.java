@@ -1,8 +1,7 @@
 package io.ringkv.manager.control.split;
 
-import io.ringkv.common.Feature;
-import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.common.ring.Token;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.control.reconcile.PlacementViews;
@@ -99,11 +98,9 @@ public final class SplitCheck {
 
     /** Null if the split may start. */
     public @Nullable Obstacle obstacle(ManagedShard shard, Token token, boolean isForced) {
-        if (!Feature.SPLITS.isActive(state.activeLevel())) {
+        if (Migration.isPending(state.activeLevel())) {
             return new Obstacle(
-                    Feature.SPLITS.refusal(state.activeLevel(), "a split").sentence(),
-                    LevelRefusal.ADVICE + " --wait.",
-                    true);
+                    "the cluster is being migrated", "Wait until ringkv status reports no migration.", true);
         }
         if (state.shards().size() >= ClusterSettings.MAX_FIRST_SHARDS) {
             return new Obstacle(

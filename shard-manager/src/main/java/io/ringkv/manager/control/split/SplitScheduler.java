@@ -2,7 +2,6 @@ package io.ringkv.manager.control.split;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
-import io.ringkv.common.Feature;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -84,11 +83,10 @@ public final class SplitScheduler {
     public boolean turnOnBeforePlacement(ClusterState state) {
         SplitPolicy policy = state.operations().splitPolicy();
         ClusterSettings settings = state.requireBootstrapRecord().settings();
-        if (!settings.autoSplit() || policy.isOn() || !Feature.SPLITS.isActive(state.level())) {
+        if (!settings.autoSplit() || policy.isOn()) {
             return false;
         }
-        proposals.propose(
-                "split-policy", new SetSplitPolicy(policy.forNewCluster(state.level(), settings.replicationFactor())));
+        proposals.propose("split-policy", new SetSplitPolicy(policy.forNewCluster(settings.replicationFactor())));
         return true;
     }
 

@@ -3,11 +3,14 @@ package io.ringkv.manager.control.upgrade;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.text.ListText;
 import io.ringkv.manager.control.InFlightProposals;
 import io.ringkv.manager.control.health.HeartbeatCache;
+import io.ringkv.manager.control.migration.MigrationSteps;
 import io.ringkv.manager.control.reconcile.Instructions;
+import io.ringkv.manager.state.ClusterCommand;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.ManagedShard;
@@ -86,14 +89,14 @@ public final class UpgradeController {
     /**
      * Raises a new cluster, whose shards could be placed now, to the highest level that all of its processes support.
      *
-     * @return whether the placement must wait. It does not wait for a process of an older release, and only briefly for
-     *     a manager that is silent, unless the cluster is created for a restore
+     * @return whether the placement must wait. It waits only briefly for a manager that is silent, unless the cluster
+     *     is created for a restore, but it is never made below the lowest level that this release serves
      */
     public boolean raiseBeforePlacement(ClusterState state, long nowMillis) {
-        // An older release may not understand the backup, and 0.1 would create open shards.
+        // The previous release may not understand the backup.
         boolean isRestore =
                 !state.requireBootstrapRecord().settings().backupId().isEmpty();
-        int level = isRestore ? FeatureLevel.HIGHEST : commonLevel(state);
+        int level = isRestore ? FeatureLevel.HIGHEST : Math.max(Migration.LEVEL, commonLevel(state));
         if (state.level() >= level) {
             return false;
         }
@@ -107,7 +110,19 @@ public final class UpgradeController {
         if (waitingSinceMillis < 0) {
             waitingSinceMillis = nowMillis;
         }
-        return nowMillis - waitingSinceMillis < REPORT_WAIT_MILLIS;
+        if (nowMillis - waitingSinceMillis < REPORT_WAIT_MILLIS) {
+            return true;
+        }
+        migrate(state);
+        return Migration.isPending(state.level());
+    }
+
+    private void migrate(ClusterState state) {
+        ClusterCommand step = MigrationSteps.next(state, managers::levelOf);
+        // A change of the manager group makes the raise wait.
+        if (step != null && !step.decide(state).events().isEmpty()) {
+            proposals.propose("raise-level", step);
+        }
     }
 
     /** The highest level that all servers, and the managers that have reported, support. */
@@ -129,15 +144,21 @@ public final class UpgradeController {
         for (ManagedShard shard : shards) {
             ReplicaReport report = heartbeats.replica(server, shard);
             int level = report != null && report.getLeaderReady() ? report.getLevel() : 0;
-            if (level > 0 && level < state.level() && instructions.size() < most) {
+            if (level > 0
+                    && level < state.level()
+                    && MigrationSteps.mayRaise(state, shard)
+                    && instructions.size() < most) {
                 instructions.add(Instructions.setLevel(shard, state.level()));
             }
         }
         return instructions;
     }
 
-    /** Activates the cluster's level once all shards have reached it. */
+    /** Migrates the cluster if it has data of a low level, and activates its level once all shards have reached it. */
     public void decide(ClusterState state) {
+        if (state.isPlaced()) {
+            migrate(state);
+        }
         if (isRaisingShards(state) && shardsBehind(state).findAny().isEmpty()) {
             proposals.propose("activate-level", new ActivateLevel(state.level()));
         }
@@ -168,10 +189,16 @@ public final class UpgradeController {
                         .map(shard -> shard.record().id().toString())
                         .toList()
                 : List.of();
-        if (!behind.isEmpty()) {
-            notices.add("The upgrade to feature level " + state.level() + " is waiting for the leaders of shards "
+        String migrationWait = state.isPlaced() ? MigrationSteps.waitsFor(state, managers::levelOf) : null;
+        if (migrationWait != null) {
+            notices.add(migrationWait);
+        } else if (!behind.isEmpty()) {
+            notices.add("The " + (Migration.isPending(state.activeLevel()) ? "migration" : "upgrade")
+                    + " to feature level " + state.level() + " is waiting for the leaders of shards "
                     + ListText.firstOf(behind, SHARDS_NAMED) + ".");
-        } else if (state.isPlaced() && canRaise(state, FeatureLevel.HIGHEST)) {
+        } else if (state.isPlaced()
+                && !Migration.isPending(state.activeLevel())
+                && canRaise(state, FeatureLevel.HIGHEST)) {
             notices.add("All servers and managers support feature level " + FeatureLevel.HIGHEST
                     + ". To finish the upgrade, which cannot be undone, run: ringkv cluster upgrade");
         }

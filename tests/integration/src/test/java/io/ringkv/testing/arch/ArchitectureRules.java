@@ -8,6 +8,8 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.lang.ArchRule;
+import io.ringkv.common.Feature;
+import io.ringkv.common.migration.Migration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -60,6 +62,32 @@ final class ArchitectureRules {
             "node",
             "gateway");
 
+    /** The code that applies a log, and the readers of stored formats: packages, and single classes. */
+    private static final List<String> MAY_ASK_FOR_LOW_LEVELS = List.of(
+            "shard",
+            "manager.state",
+            "manager.log",
+            "auth.rules",
+            "store.storage",
+            "store.engine.StoreStatus",
+            "store.salvage.DataLossTracker",
+            "client.backup.Manifest",
+            "support.archive.ArchiveWriter",
+            "common.Feature");
+
+    /** The classes outside the packages named migration that report it, or wait for it. */
+    private static final List<String> MAY_AWAIT_MIGRATION = List.of(
+            "common.health.ClusterHealth",
+            "client.route.MapSubscription",
+            "server.main.ServerProcess",
+            "server.restore.StagingService",
+            "server.upkeep.ShardUpkeep",
+            "manager.control.upgrade.UpgradeController",
+            "manager.control.admin.AdminHandler",
+            "manager.control.leader.HeartbeatHandler",
+            "manager.control.split.SplitCheck",
+            "manager.membership.AddressController");
+
     private final String root;
     private final Map<String, ArchRule> rules = new LinkedHashMap<>();
 
@@ -70,6 +98,7 @@ final class ArchitectureRules {
         addLibraryFences();
         addPurity();
         addMemoryBudget();
+        addLowLevels();
         addHouseStyle();
     }
 
@@ -203,6 +232,35 @@ final class ArchitectureRules {
                         .callMethod(Runtime.class, "maxMemory")
                         .because(
                                 "every use of the heap takes its limit from MemoryBudget, whose shares add up to the heap"));
+    }
+
+    private void addLowLevels() {
+        add(
+                "low-levels-only-in-replay",
+                noClasses()
+                        .that(areOutside(MAY_ASK_FOR_LOW_LEVELS))
+                        .should()
+                        .accessFieldWhere(describe(
+                                "it is a feature of a level up to " + Migration.LEVEL,
+                                access -> access.getTargetOwner().isEquivalentTo(Feature.class)
+                                        && Feature.valueOf(access.getName()).level() <= Migration.LEVEL))
+                        .because("every level that is served has these features"));
+        add(
+                "few-classes-await-the-migration",
+                noClasses()
+                        .that(areOutside(MAY_AWAIT_MIGRATION).and(resideOutside(List.of("..migration"))))
+                        .should()
+                        .dependOnClassesThat()
+                        .belongToAnyOf(Migration.class)
+                        .because("behind the gate, no code needs to know of a lower level"));
+    }
+
+    /** @param names of packages or top-level classes, below the root */
+    private DescribedPredicate<JavaClass> areOutside(List<String> names) {
+        return describe(
+                "are outside of " + names,
+                type -> names.stream()
+                        .noneMatch(name -> type.getName().matches(Pattern.quote(absolute(name)) + "([.$].*)?")));
     }
 
     private void addHouseStyle() {

@@ -56,6 +56,8 @@ final class ArchitectureTest {
                     Stream.of("now", "instant", "clock", "unseeded", "threadLocal", "math", "uuid")
                             .map(method -> "client.ReadsWallClock." + method)
                             .toList()),
+            Map.entry("low-levels-only-in-replay", List.of("client.AsksForLowLevel.feature")),
+            Map.entry("few-classes-await-the-migration", List.of("client.AsksForLowLevel.migration")),
             Map.entry("heap-size-only-in-wiring", List.of("client.ReadsHeapSize")),
             Map.entry(
                     "asynchronous-work-names-its-executor",

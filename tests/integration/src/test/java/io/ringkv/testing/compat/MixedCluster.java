@@ -34,13 +34,19 @@ final class MixedCluster implements AutoCloseable {
             "liveness.tick=200ms", "operation.balance-after=500ms", "operation.retry-after=1s", "down-after=10m");
 
     private final Path root;
-    private final int basePort = ClusterPorts.freeBase("127.0.0.1");
+    private final int basePort;
     private final Map<String, Process> processes = new ConcurrentHashMap<>();
     private final List<String> addedServerSettings = new ArrayList<>();
     private final Thread atExit = new Thread(this::killAll);
 
     MixedCluster(Path root) {
+        this(root, ClusterPorts.freeBase("127.0.0.1"));
+    }
+
+    /** @param basePort that of the first node or server */
+    MixedCluster(Path root, int basePort) {
         this.root = root;
+        this.basePort = basePort;
         Runtime.getRuntime().addShutdownHook(atExit);
     }
 

@@ -47,8 +47,7 @@ final class RollingUpgradeIT extends UpgradeSteps {
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void upgradesNodesWithAKeyspaceUnderLoad() throws Exception {
-        List<Release> releases = Release.all();
-        Release release = releases.get(releases.size() - 1);
+        Release release = Release.latest();
         Path old = release.distribution(root);
         cluster.linkSnapshots();
         for (String name : MixedCluster.NODES) {

@@ -2,14 +2,11 @@ package io.ringkv.testing.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
-import io.ringkv.common.Rotation;
 import io.ringkv.lab.run.LoadOptions;
 import io.ringkv.lab.run.RunResult;
 import io.ringkv.lab.workload.WorkloadKind;
 import io.ringkv.testing.cluster.EmbeddedCluster;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,12 +18,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Upgrades separate servers and managers of each release, one process at a time, while the lab checks a mixed workload,
- * in which no call may fail, and transactions if the release has them.
+ * Upgrades separate servers and managers of the previous release, one process at a time, while the lab checks a mixed
+ * workload, in which no call may fail, and transactions.
  */
 @Tag("system")
 @Tag("exclusive")
@@ -34,30 +29,10 @@ final class SeparateUpgradeIT extends UpgradeSteps {
 
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
-    void upgradesFromTheLatestRelease() throws Exception {
-        List<Release> releases = Release.all();
-        upgradeUnderLoad(releases.get(releases.size() - 1));
-    }
-
-    static List<Release> earlierReleases() throws IOException {
-        List<Release> releases = Release.all();
-        return Rotation.share(releases.subList(0, releases.size() - 1), 1);
-    }
-
-    @Tag("soak")
-    @ParameterizedTest
-    @MethodSource("earlierReleases")
-    @Timeout(value = 20, unit = TimeUnit.MINUTES)
-    void upgradesFromAnEarlierRelease(Release release) throws Exception {
-        upgradeUnderLoad(release);
-    }
-
-    private void upgradeUnderLoad(Release release) throws Exception {
+    void upgradesFromThePreviousRelease() throws Exception {
+        Release release = Release.latest();
         Path old = release.distribution(root);
-        boolean linksSnapshots = Feature.LINKED_SNAPSHOTS.isActive(release.level());
-        if (linksSnapshots) {
-            cluster.linkSnapshots();
-        }
+        cluster.linkSnapshots();
         for (String name : List.of("m1", "m2", "m3", "s1", "s2", "s3")) {
             cluster.start(name, old);
         }
@@ -72,11 +47,10 @@ final class SeparateUpgradeIT extends UpgradeSteps {
         }
         FutureTask<RunResult> load =
                 startLoad(WorkloadKind.MIXED, new LoadOptions(8, 2, 100, Duration.ofMinutes(1), 1));
-        FutureTask<RunResult> transactions = !Feature.TRANSACTIONS.isActive(release.level())
-                ? null
-                : startLoad(WorkloadKind.BANK, new LoadOptions(2, 1, 10, Duration.ofMinutes(1), 1));
+        FutureTask<RunResult> transactions =
+                startLoad(WorkloadKind.BANK, new LoadOptions(2, 1, 10, Duration.ofMinutes(1), 1));
 
-        upgradeServersAndGoBack(old, linksSnapshots);
+        upgradeServersAndGoBack(old);
         String oldManager = upgradeManagersAndGoBack(old);
         awaitRefusal("SAFETY_REFUSED", oldManager, old);
         restart(oldManager, NEW);
@@ -90,27 +64,21 @@ final class SeparateUpgradeIT extends UpgradeSteps {
         endLoads();
         assertCorrect(load.get());
         assertThat(load.get().figures().errors()).isEmpty();
-        if (transactions != null) {
-            // This workload abandons some commits on purpose.
-            assertCorrect(transactions.get());
-        }
-        theOldReleaseIsOnlyAClientNow(old, release.level(), killedManager);
+        // This workload abandons some commits on purpose.
+        assertCorrect(transactions.get());
+        theOldReleaseIsOnlyAClientNow(old, killedManager);
     }
 
     /** Leaves s2 on the old release, with the logs, snapshots and stores that the new one wrote. */
-    private void upgradeServersAndGoBack(Path old, boolean linksSnapshots) throws Exception {
-        if (linksSnapshots) {
-            receivesALinkedSnapshot("s4", NEW);
-        }
+    private void upgradeServersAndGoBack(Path old) throws Exception {
+        receivesALinkedSnapshot("s4", NEW);
         restart("s1", NEW);
         awaitEveryServerLeadsAndFollows();
         receivesASnapshot("s1");
         restart("s2", NEW);
         receivesASnapshot("s3");
         restart("s3", NEW);
-        if (linksSnapshots) {
-            receivesALinkedSnapshot("s5", old);
-        }
+        receivesALinkedSnapshot("s5", old);
         restart("s2", old);
         awaitEveryServerLeadsAndFollows();
     }
@@ -155,11 +123,8 @@ final class SeparateUpgradeIT extends UpgradeSteps {
         return manager;
     }
 
-    private void theOldReleaseIsOnlyAClientNow(Path old, int level, String manager) throws Exception {
-        List<String> command = new ArrayList<>(
-                !Feature.TRANSACTIONS.isActive(level)
-                        ? List.of("incr", "old")
-                        : List.of("txn", "incr a 1", "incr b 1", "incr c 1", "incr d 1"));
+    private void theOldReleaseIsOnlyAClientNow(Path old, String manager) throws Exception {
+        List<String> command = new ArrayList<>(List.of("txn", "incr a 1", "incr b 1", "incr c 1", "incr d 1"));
         command.addAll(List.of("--timeout", "1m", "--endpoints", cluster.endpoints()));
         cluster.launch("client", old, command);
         awaitNewestFormat("s1");

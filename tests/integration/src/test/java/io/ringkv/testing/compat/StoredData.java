@@ -252,6 +252,11 @@ final class StoredData {
                 .toList();
     }
 
+    /** The lines of {@link #describe} that are about keys. */
+    static List<String> keysIn(List<String> described) {
+        return described.stream().filter(line -> line.startsWith("key ")).toList();
+    }
+
     /** The lines of {@link #describe} that come from the client's shard map. */
     static List<String> describeMap(RingKvClient client) {
         List<String> lines = new ArrayList<>();

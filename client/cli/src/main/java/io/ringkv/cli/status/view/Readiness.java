@@ -43,6 +43,10 @@ public record Readiness(ClusterView view, ClusterStatus status, ClusterHealth he
             problems.add("the shards are not placed yet: " + view.servers().size() + " of "
                     + status.getExpectedServers() + " expected " + nodes.noun() + "s have joined");
         }
+        if (health.has(ClusterProblem.MIGRATING)) {
+            problems.add(
+                    "the data of an older release is being migrated, and each shard refuses requests until it is done");
+        }
         nodes.absence().ifPresent(problems::add);
         for (ManagerStatus manager : view.members()) {
             if (health.has(manager, ManagerProblem.UNREACHABLE) && status.getComplete() && !nodes.isAway(manager)) {

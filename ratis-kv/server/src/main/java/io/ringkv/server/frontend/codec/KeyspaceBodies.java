@@ -4,8 +4,6 @@ import static io.ringkv.shard.keyspace.KeyspaceChecks.checkLease;
 import static io.ringkv.shard.keyspace.KeyspaceChecks.isWithin;
 import static io.ringkv.shard.keyspace.KeyspaceChecks.require;
 
-import com.google.protobuf.Message;
-import io.ringkv.common.Feature;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -69,17 +67,5 @@ final class KeyspaceBodies {
         require(isWithin(admin.getLeastRevision(), 0, admin.hasDisarm() ? REVISION_MAX : 0), "revision");
         KeyspaceChecks.check(admin.getLoad(), KeyspaceMessages.MAX_REQUEST_BYTES);
         admin.getLoad().getDeletedKeysList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
-    }
-
-    /** Whether a replica below {@link Feature#KEYSPACE_TENANTS} would apply the operation differently. */
-    static boolean needsTenants(Message operation) {
-        return operation instanceof KeyspaceAdminOp admin
-                ? admin.getLoad().hasUpload()
-                        || admin.hasPin()
-                        || admin.hasRaise()
-                        || admin.hasDisarm()
-                        || KeyspaceMessages.limitsRequests(admin.getSetLimits())
-                        || KeyspaceMessages.limitsRequests(admin.getCreate().getLimits())
-                : operation instanceof KeyspaceWriteOp write && write.hasUpload();
     }
 }

@@ -10,7 +10,6 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
-import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.Span;
@@ -160,11 +159,6 @@ public record MessageBody(
         return message instanceof TxnOp txn ? txn.getSpansList() : List.of();
     }
 
-    /** Whether it has a field that a follower below {@link io.ringkv.common.Feature#RANGES} would skip. */
-    public boolean needsRanges() {
-        return !spans().isEmpty() || pinsForReader();
-    }
-
     /** The bulk deletion that a write is a step of; null if its sender has not said. */
     public @Nullable BulkDelete deletion() {
         if (message instanceof DeleteRangeOp delete) {
@@ -174,14 +168,6 @@ public record MessageBody(
             return prepare.hasDeletion() ? prepare.getDeletion() : null;
         }
         return message instanceof TxnOp txn && txn.hasDeletion() ? txn.getDeletion() : null;
-    }
-
-    /** Whether it needs {@link io.ringkv.common.Feature#DELETION_RECORDS}. */
-    public boolean needsDeletionRecords() {
-        return deletion() != null
-                || (message instanceof KeyspaceWriteOp write && write.hasDeletion())
-                || (message instanceof RetainOp retain && !retain.getUser().isEmpty())
-                || writes().stream().anyMatch(write -> write.getUndoesRevision() != 0);
     }
 
     public boolean pinsForReader() {
@@ -196,29 +182,12 @@ public record MessageBody(
         return message instanceof TxnOp txn ? txn.getWritesList() : List.of();
     }
 
-    /** Whether a write has an expiry that servers of feature level 2 do not know. */
-    public boolean needsDeadlines() {
-        if (message instanceof LoadOp load) {
-            return load.getEntriesList().stream().anyMatch(entry -> ExpiryTime.isWallClock(entry.getExpiresAt()));
-        }
-        return writes().stream()
-                .anyMatch(write -> write.hasDeadlineMillis()
-                        || (write.hasTtlMillis()
-                                && (write.getTtlMillis() < Limits.LEVEL_2_MIN_TTL_MILLIS
-                                        || write.getTtlMillis() > Limits.LEVEL_2_MAX_TTL_MILLIS)));
-    }
-
     /** Whether it gives a key a wall-clock deadline, on a shard whose TTLs count wall-clock time or not. */
     public boolean usesWallClock(boolean hasWallClockTtls) {
         return message instanceof SetExpiryOp set
                 ? set.hasDeadlineMillis() || (hasWallClockTtls && set.hasTtlMillis())
                 : writes().stream()
                         .anyMatch(write -> write.hasDeadlineMillis() || (hasWallClockTtls && write.hasTtlMillis()));
-    }
-
-    /** Whether it needs {@link io.ringkv.common.Feature#KEYSPACE_TENANTS}. */
-    public boolean needsTenants() {
-        return KeyspaceBodies.needsTenants(message);
     }
 
     private static MessageBody endRestore(EndRestoreOp end, Source body) {

@@ -34,6 +34,7 @@ import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.ReadResultWriter;
 import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.frontend.codec.ScanFields;
+import io.ringkv.server.frontend.migration.MigrationGate;
 import io.ringkv.server.replica.LoadSample;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.shard.InternalKey;
@@ -94,7 +95,8 @@ final class StoreRead {
             if (before == null) {
                 break;
             }
-            Refusal closed = RestoreCheck.check(type, before);
+            Refusal closed = MigrationGate.check(before);
+            closed = closed == null ? RestoreCheck.check(type, before) : closed;
             if (closed != null) {
                 return EncodedReply.of(closed);
             }

@@ -5,7 +5,6 @@ import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.Rights;
 import io.ringkv.auth.rules.UserShare;
-import io.ringkv.common.Feature;
 import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -14,9 +13,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.Opcode;
-import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.OperationType;
-import io.ringkv.rpc.support.LegacyKeyspaceOps;
 import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.batch.WriteOperation;
 import io.ringkv.server.frontend.Exchange;
@@ -33,6 +30,7 @@ import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.frontend.codec.RequestHeader;
+import io.ringkv.server.frontend.migration.MigrationGate;
 import io.ringkv.server.frontend.read.ReadExecutor;
 import io.ringkv.server.frontend.write.ClaimRequest;
 import io.ringkv.server.frontend.write.LeaderFields;
@@ -200,12 +198,9 @@ final class RequestDispatcher {
         if (meta == null) {
             return Refusal.of(ErrorCode.LEADER_NOT_READY, "The first entry of the shard is not applied yet");
         }
-        Refusal early = SessionOwnership.checkLevel(exchange.sink().caller(), meta.level());
-        if (early != null) {
-            return early;
-        }
         Opcode logType = Opcode.of(type);
-        Refusal closed = RestoreCheck.check(type, meta);
+        Refusal closed = MigrationGate.check(meta);
+        closed = closed == null ? RestoreCheck.check(type, meta) : closed;
         closed = closed == null ? RestoreCheck.checkInstall(body.parsed(), replica) : closed;
         if (closed != null) {
             return closed;
@@ -246,10 +241,6 @@ final class RequestDispatcher {
                 body,
                 new WriteRequest(exchange, operation, body, batchers.of(replica), meta.level(), leases, context)
                         ::start);
-    }
-
-    private static Refusal needsLevel(String subject, int level, ShardMeta meta) {
-        return Refusal.of(new LevelRefusal(subject, level, "shard " + meta.shard(), meta.level()).toException());
     }
 
     private @Nullable Refusal checkSessions(Exchange exchange, Opcode type, ShardReplica replica, Rights rights) {
@@ -298,48 +289,12 @@ final class RequestDispatcher {
 
     private @Nullable Refusal checkWrite(Opcode type, OperationBody body, ShardMeta meta, ShardReplica replica) {
         if (!type.isActive(meta.level())) {
-            // A replica of an earlier release would stop at this type.
-            String feature = switch (type) {
-                case IDEMPOTENT -> "An idempotency key";
-                case SET_EXPIRY -> "Changing only the expiry of a key";
-                case KEYSPACE_WRITE, KEYSPACE_RENEW, KEYSPACE_ADMIN -> "A keyspace";
-                case DELETE_RANGE -> "Deleting a range on the servers";
-                case SET_TTL_CLOCK -> "The setting ttl-clock";
-                default -> "A transaction, watch, TTL, lease or backup";
-            };
-            return needsLevel(feature, type.firstLevel(), meta);
+            // A replica of the previous release would stop at this type.
+            return Refusal.of(
+                    new LevelRefusal("The operation " + type, type.firstLevel(), "shard " + meta.shard(), meta.level())
+                            .toException());
         }
         MessageBody parsed = body.parsed();
-        if (!Feature.DEADLINES.isActive(meta.level()) && parsed != null && parsed.needsDeadlines()) {
-            return needsLevel("A deadline, or a TTL below 1 s or above 365 days,", Feature.DEADLINES.level(), meta);
-        }
-        if (!Feature.KEYSPACE_TENANTS.isActive(meta.level()) && parsed != null && parsed.needsTenants()) {
-            return needsLevel("Changing the limits on a keyspace's requests", Feature.KEYSPACE_TENANTS.level(), meta);
-        }
-        if (!Feature.IMPORTED_DELETIONS.isActive(meta.level())
-                && parsed != null
-                && parsed.message() instanceof KeyspaceAdminOp admin
-                && admin.getLoad().getDeletedKeysCount() > 0) {
-            return needsLevel("Importing deletions", Feature.IMPORTED_DELETIONS.level(), meta);
-        }
-        if (!Feature.MIRRORS.isActive(meta.level())
-                && parsed != null
-                && parsed.message() instanceof KeyspaceAdminOp admin
-                && (admin.hasMirror() || admin.getCreate().hasMirror())) {
-            return needsLevel("A mirror", Feature.MIRRORS.level(), meta);
-        }
-        if (!Feature.LINEAGES.isActive(meta.level())
-                && parsed != null
-                && parsed.message() instanceof KeyspaceAdminOp admin
-                && LegacyKeyspaceOps.needsLineages(admin)) {
-            return needsLevel("This step of a mirror or restore", Feature.LINEAGES.level(), meta);
-        }
-        if (!Feature.RANGES.isActive(meta.level()) && parsed != null && parsed.needsRanges()) {
-            return needsLevel("A snapshot, or a scan in a transaction,", Feature.RANGES.level(), meta);
-        }
-        if (!Feature.DELETION_RECORDS.isActive(meta.level()) && parsed != null && parsed.needsDeletionRecords()) {
-            return needsLevel("A deletion with an id", Feature.DELETION_RECORDS.level(), meta);
-        }
         Refusal outside = RangeCheck.check(body, meta, context.records());
         if (outside != null) {
             return outside;

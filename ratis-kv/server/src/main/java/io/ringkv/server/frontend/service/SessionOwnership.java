@@ -3,11 +3,8 @@ package io.ringkv.server.frontend.service;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Rights;
-import io.ringkv.common.Feature;
-import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.server.frontend.access.Ownership;
-import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.shard.SessionIds;
 import io.ringkv.store.read.ShardReader;
@@ -55,18 +52,6 @@ final class SessionOwnership {
             return SessionIds.NONE;
         }
         return sessionOf(request, state);
-    }
-
-    /** A server of the first release would open another session for the same write, because it ignores the user. */
-    static @Nullable Refusal checkLevel(@Nullable Caller caller, int level) {
-        if (Feature.CLIENT_BOUND_SESSIONS.isActive(level)
-                || caller == null
-                || !caller.claim().needsHash()) {
-            return null;
-        }
-        return Refusal.of(new LevelRefusal(
-                        "A write with a password or token", Feature.CLIENT_BOUND_SESSIONS.level(), "the shard", level)
-                .toException(LevelRefusal.ADVICE + ", or connect without credentials"));
     }
 
     private static long sessionOf(RequestHeader request, ShardReader state) {

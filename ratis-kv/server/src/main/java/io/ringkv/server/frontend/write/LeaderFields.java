@@ -3,7 +3,6 @@ package io.ringkv.server.frontend.write;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.Message;
 import io.ringkv.auth.Caller;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.Opcode;
@@ -34,7 +33,7 @@ public final class LeaderFields {
     /** The body to log instead of the client's; null if that is complete. */
     public static @Nullable Message complete(
             Exchange exchange, Opcode type, @Nullable MessageBody body, ShardMeta meta, DiskWatch disk) {
-        if (body == null || !Feature.DELETION_RECORDS.isActive(meta.level())) {
+        if (body == null) {
             return null;
         }
         Message message = body.message();
