@@ -103,8 +103,6 @@ unset_foreign_settings() { # process
   local own=$root/conf/server.yaml other=$root/conf/manager.yaml name line
   case "$1" in n*) return 0 ;; m*) own=$root/conf/manager.yaml other=$root/conf/server.yaml ;; esac
   for name in $(environment_names); do
-    # RINGKV_DOOR_* are the former names of the servers' RINGKV_FRONTEND_* variables, and conf/ does not list them.
-    case "$1:$name" in m*:RINGKV_DOOR_*) unset "$name" ;; esac
     line="^# Environment: $name(;|\$)"
     if grep -qsE "$line" "$other" && ! grep -qsE "$line" "$own"; then unset "$name"; fi
   done

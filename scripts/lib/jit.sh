@@ -8,9 +8,9 @@ jit_options() { # command; adds to `options`
     options+=(-XX:+UseTransparentHugePages)
   fi
   case "${RINGKV_JIT:-}" in
-    '' | quick) add_options paced-jit ;;
+    '') add_options paced-jit ;;
     default) ;;
-    *) echo "INVALID_CONFIG_VALUE: RINGKV_JIT must be default or quick." >&2; return 1 ;;
+    *) echo "INVALID_CONFIG_VALUE: RINGKV_JIT must be default, or unset." >&2; return 1 ;;
   esac
 }
 

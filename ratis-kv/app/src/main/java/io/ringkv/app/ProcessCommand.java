@@ -87,7 +87,7 @@ public abstract class ProcessCommand extends RingKvTask {
     /** Starts; returns when all ports are open. */
     protected abstract RunningProcess start(Config config);
 
-    /** Adds a flag for each setting of the command, and a hidden flag for each former key. */
+    /** Adds a flag for each setting of the command. */
     public static CommandLine withSettingFlags(ProcessCommand command) {
         CommandLine line = new CommandLine(command);
         for (Setting<?> setting : command.settings().all()) {
@@ -98,14 +98,6 @@ public abstract class ProcessCommand extends RingKvTask {
                             // A percent sign would be taken for a format.
                             .description((setting.meaning() + defaultText(setting)).replace("%", "%%"))
                             .build());
-            for (String formerKey : setting.formerKeys()) {
-                line.getCommandSpec()
-                        .addOption(OptionSpec.builder(Setting.flagNameOf(formerKey))
-                                .type(String.class)
-                                .paramLabel("VALUE")
-                                .hidden(true)
-                                .build());
-            }
         }
         return line;
     }
@@ -185,12 +177,9 @@ public abstract class ProcessCommand extends RingKvTask {
         Map<String, String> flags = new LinkedHashMap<>(assignments);
         CommandLine.ParseResult parsed = spec().commandLine().getParseResult();
         for (Setting<?> setting : settings().all()) {
-            for (String key : setting.acceptedKeys()) {
-                String flag = Setting.flagNameOf(key);
-                if (parsed.hasMatchedOption(flag)) {
-                    flags.put(key, parsed.matchedOptionValue(flag, ""));
-                }
-            }
+            if (parsed.hasMatchedOption(setting.flagName())) {
+flags.put(setting.key(), parsed.matchedOptionValue(setting.flagName(), ""));
+}
         }
         ConfigLoader loader = new ConfigLoader(settings(), console::warn).flags(flags);
         // The image sets default-listen-host for all processes, but only a node has it.

@@ -18,9 +18,6 @@ import org.slf4j.LoggerFactory;
 /**
  * Builds a {@link Config} from flags, environment variables and a YAML file. A flag overrides the environment, the
  * environment overrides the file, and the file overrides the default. Not thread-safe.
- *
- * <p>A {@linkplain Setting#formerKeys former name} has the same effect and precedence as the current name, and each use
- * causes one warning. It is an error if one source sets a setting under two names.
  */
 public final class ConfigLoader {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigLoader.class);
@@ -28,7 +25,7 @@ public final class ConfigLoader {
     private final Settings settings;
     private final Consumer<String> warnings;
 
-    // The values of each source, by the current key of their setting.
+    // The values of each source, by the key of their setting.
     private final Map<String, Given> file = new LinkedHashMap<>();
     private final Map<String, Given> environment = new LinkedHashMap<>();
     private final Map<String, Given> flags = new LinkedHashMap<>();
@@ -63,7 +60,7 @@ public final class ConfigLoader {
             if (setting == null) {
                 throw unknown(key, origin, settings.nearestKey(key));
             }
-            add(file, setting, setting.key(), new Given(key, value.text(), origin));
+            file.put(key, new Given(key, value.text(), origin));
         });
         return this;
     }
@@ -75,11 +72,10 @@ public final class ConfigLoader {
      * @param variables all variables, as of {@link System#getenv()}
      * @param foreign tells the names beginning with {@code RINGKV_} that are not settings of this process but of its
      *     launcher or another one
-     * @throws RingKvException {@code INVALID_CONFIG_VALUE} if a setting is given under two names
      */
     public ConfigLoader environment(Map<String, String> variables, Predicate<String> foreign) {
         List<String> ofServices = new ArrayList<>();
-        // In the order of names, so that of two errors always the same one is reported.
+        // Sorted by name, so that the warnings always have the same order.
         new TreeMap<>(variables).forEach((name, text) -> {
             if (!Setting.isEnvironmentName(name) || foreign.test(name)) {
                 return;
@@ -94,7 +90,7 @@ public final class ConfigLoader {
                                 + (nearest == null ? "" : " Did you mean " + nearest + "?"));
             } else {
                 Origin origin = new Origin(Origin.Kind.ENVIRONMENT, name);
-                add(environment, setting, setting.environmentName(), new Given(name, text, origin));
+                environment.put(setting.key(), new Given(name, text, origin));
             }
         });
         if (!ofServices.isEmpty()) {
@@ -124,9 +120,8 @@ public final class ConfigLoader {
     /**
      * Adds the values of command line flags.
      *
-     * @param texts values by a current or former key of their setting
-     * @throws RingKvException {@code UNKNOWN_CONFIG_KEY}; {@code INVALID_CONFIG_VALUE} if a setting is given under two
-     *     names
+     * @param texts values by the key of their setting
+     * @throws RingKvException {@code UNKNOWN_CONFIG_KEY}
      */
     public ConfigLoader flags(Map<String, String> texts) {
         texts.forEach((key, text) -> {
@@ -134,28 +129,12 @@ public final class ConfigLoader {
             if (setting == null) {
                 throw unknown(key, new Origin(Origin.Kind.FLAG, key), settings.nearestKey(key));
             }
-            Origin origin = new Origin(Origin.Kind.FLAG, Setting.flagNameOf(key));
-            add(flags, setting, setting.key(), new Given(key, text, origin));
+            Origin origin = new Origin(Origin.Kind.FLAG, setting.flagName());
+            flags.put(key, new Given(key, text, origin));
         });
         return this;
     }
 
-    private void add(Map<String, Given> source, Setting<?> setting, String currentName, Given given) {
-        Given earlier = source.put(setting.key(), given);
-        if (earlier != null && !earlier.name().equals(given.name())) {
-            throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
-                    .sentence(earlier.name() + " (from " + earlier.origin() + ") and " + given.name() + " (from "
-                            + given.origin() + ") are two names of the same setting")
-                    .advice("Set only " + currentName)
-                    .detail("key", setting.key())
-                    .detail("origin", given.origin())
-                    .build();
-        }
-        if (!given.name().equals(currentName)) {
-            warnings.accept("The setting " + given.name() + " (from " + given.origin() + ") has been renamed to "
-                    + currentName + ". The old name is deprecated but still works.");
-        }
-    }
 
     /**
      * The configuration of everything added so far. Values that another one wins over are not checked.

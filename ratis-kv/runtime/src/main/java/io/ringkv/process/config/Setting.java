@@ -19,8 +19,6 @@ import java.util.stream.Stream;
  * @param meaning the description, in full sentences
  * @param tooSmall the effect of a value that is too small; empty if not applicable
  * @param tooLarge the effect of a value that is too large; empty if not applicable
- * @param formerKeys keys of earlier releases. They are still accepted, with a warning, as are the variables and flags
- *     derived from them, but they appear neither in {@code conf/} nor in {@code --help}
  * @param <T> type of the value
  */
 public record Setting<T>(
@@ -30,17 +28,14 @@ public record Setting<T>(
         String unit,
         String meaning,
         String tooSmall,
-        String tooLarge,
-        List<String> formerKeys) {
+        String tooLarge) {
 
     private static final String ENVIRONMENT_PREFIX = "RINGKV_";
     private static final Pattern KEY = Pattern.compile("[a-z][a-z0-9]*([-.][a-z0-9]+)*");
 
-    /** @throws IllegalArgumentException if a key is malformed, the meaning is empty, or the default is invalid */
+    /** @throws IllegalArgumentException if the key is malformed, the meaning is empty, or the default is invalid */
     public Setting {
-        checkKey(key);
-        formerKeys = List.copyOf(formerKeys);
-        formerKeys.forEach(Setting::checkKey);
+        checkArgument(KEY.matcher(key).matches(), "key: \"%s\" (expected: a form like raft.election-timeout)", key);
         checkArgument(!meaning.isBlank(), "meaning of %s: empty (expected: a sentence)", key);
         Objects.requireNonNull(unit, "unit");
         Objects.requireNonNull(tooSmall, "tooSmall");
@@ -52,38 +47,27 @@ public record Setting<T>(
         }
     }
 
-    private static void checkKey(String key) {
-        checkArgument(KEY.matcher(key).matches(), "key: \"%s\" (expected: a form like raft.election-timeout)", key);
-    }
 
-    /** Creates a setting without unit, effects or former keys. */
+    /** Creates a setting without unit or effects. */
     public static <T> Setting<T> of(String key, SettingType<T> type, T defaultValue, String meaning) {
-        return new Setting<>(key, type, defaultValue, "", meaning, "", "", List.of());
+        return new Setting<>(key, type, defaultValue, "", meaning, "", "");
     }
 
     /** Returns a copy with the given unit. */
     public Setting<T> withUnit(String counted) {
-        return new Setting<>(key, type, defaultValue, counted, meaning, tooSmall, tooLarge, formerKeys);
+        return new Setting<>(key, type, defaultValue, counted, meaning, tooSmall, tooLarge);
     }
 
     /** Returns a copy that documents the effects of a value that is too small or too large. */
     public Setting<T> withEffects(String whenTooSmall, String whenTooLarge) {
-        return new Setting<>(key, type, defaultValue, unit, meaning, whenTooSmall, whenTooLarge, formerKeys);
+        return new Setting<>(key, type, defaultValue, unit, meaning, whenTooSmall, whenTooLarge);
     }
 
-    /** Returns a copy that also accepts the given keys of earlier releases. */
-    public Setting<T> withFormerKeys(String... keys) {
-        return new Setting<>(key, type, defaultValue, unit, meaning, tooSmall, tooLarge, List.of(keys));
-    }
 
-    /** The current key, followed by the former keys. */
-    public List<String> acceptedKeys() {
-        return Stream.concat(Stream.of(key), formerKeys.stream()).toList();
-    }
 
     /** Name of the environment variable: {@code RINGKV_RAFT_ELECTION_TIMEOUT}. */
     public String environmentName() {
-        return environmentNameOf(key);
+        return ENVIRONMENT_PREFIX + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
     }
 
     /** Name of the command line flag: {@code --raft-election-timeout}. */
@@ -91,13 +75,8 @@ public record Setting<T>(
         return flagNameOf(key);
     }
 
-    /** The environment variable for a current or former key. */
-    static String environmentNameOf(String key) {
-        return ENVIRONMENT_PREFIX
-                + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
-    }
 
-    /** The command line flag for a current or former key. */
+    /** The command line flag for a key. */
     public static String flagNameOf(String key) {
         return "--" + key.replace('.', '-');
     }

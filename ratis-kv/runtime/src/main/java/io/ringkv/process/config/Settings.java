@@ -20,14 +20,13 @@ public final class Settings {
 
     private Settings(Collection<Setting<?>> settings) {
         this.all = List.copyOf(settings);
-        for (Setting<?> setting : all) {
-            setting.acceptedKeys().forEach(key -> index(key, setting));
-        }
+        all.forEach(this::index);
     }
 
-    private void index(String key, Setting<?> setting) {
+    private void index(Setting<?> setting) {
+String key = setting.key();
         checkArgument(byKey.put(key, setting) == null, "setting %s twice (expected: once)", key);
-        String variable = Setting.environmentNameOf(key);
+        String variable = setting.environmentName();
         Setting<?> other = byEnvironmentName.put(variable, setting);
         if (other != null) {
             throw new IllegalArgumentException("settings " + other.key() + " and " + setting.key()
@@ -60,7 +59,7 @@ public final class Settings {
         return all;
     }
 
-    /** The setting with this current or former key, or null. */
+    /** The setting with this key, or null. */
     public @Nullable Setting<?> byKey(String key) {
         return byKey.get(key);
     }
@@ -70,29 +69,25 @@ public final class Settings {
         return byKey.keySet().stream().anyMatch(key -> key.startsWith(name + "."));
     }
 
-    /** The setting with this current or former environment variable, or null. */
+    /** The setting with this environment variable, or null. */
     @Nullable
     Setting<?> byEnvironmentName(String name) {
         return byEnvironmentName.get(name);
     }
 
-    /** The current key of the setting that an unknown key probably means, or null if no key is similar. */
+    /** The key that an unknown key probably means, or null if no key is similar. */
     public @Nullable String nearestKey(String unknown) {
         // A group name alone is a frequent slip; any of its keys shows the form.
         String inGroup = byKey.keySet().stream()
                 .filter(key -> key.startsWith(unknown + "."))
                 .findFirst()
                 .orElse(null);
-        String nearest = inGroup == null ? NearestName.find(unknown, byKey.keySet()) : inGroup;
-        Setting<?> setting = nearest == null ? null : byKey.get(nearest);
-        return setting == null ? null : setting.key();
+        return inGroup == null ? NearestName.find(unknown, byKey.keySet()) : inGroup;
     }
 
-    /** The current variable of the setting that an unknown variable probably means, or null if none is similar. */
+    /** The variable that an unknown variable probably means, or null if none is similar. */
     @Nullable
     String nearestEnvironmentName(String unknown) {
-        String nearest = NearestName.find(unknown, byEnvironmentName.keySet());
-        Setting<?> setting = nearest == null ? null : byEnvironmentName.get(nearest);
-        return setting == null ? null : setting.environmentName();
+        return NearestName.find(unknown, byEnvironmentName.keySet());
     }
 }

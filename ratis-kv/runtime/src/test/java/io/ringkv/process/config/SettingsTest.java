@@ -25,8 +25,7 @@ class SettingsTest {
             .withEffects("Elections without need under load.", "A longer gap after the leader died.");
     private static final Setting<Integer> QUEUE = Setting.of(
                     "shard.queue-size", SettingTypes.integer(1, 100_000), 4096, "Operations that may wait for a shard.")
-            .withUnit("operations")
-            .withFormerKeys("shard.backlog");
+            .withUnit("operations");
 
     @Test
     void rendersEverythingAnOperatorMustKnow() {

@@ -124,10 +124,7 @@ public record ServerConfig(
         }
     }
 
-    /** The former name of {@link #frontend()}, kept for source compatibility. */
-    public FrontendSettings door() {
-        return frontend;
-    }
+ 
     /** Creates the configuration from settings. */
     public static ServerConfig of(Config config) {
         return of(config, loops(config));

@@ -113,15 +113,13 @@ public final class ServerSettings {
                     "Maximum number of client batch streams. Further streams are rejected with"
                             + " TOO_MANY_CONNECTIONS.")
             .withUnit("streams")
-            .withEffects("clients are rejected", "higher memory use")
-            .withFormerKeys("door.streams-max");
+            .withEffects("clients are rejected", "higher memory use");
     static final Setting<ByteSize> STREAM_CREDIT = Setting.of(
                     "frontend.stream-credit",
                     SettingTypes.size(ByteSize.ofMebibytes(4), ByteSize.ofMebibytes(256)),
                     ByteSize.ofMebibytes(8),
                     "Maximum total size of the unanswered requests on one client stream.")
-            .withEffects("clients wait although the server has capacity", "a single client can hold that much memory")
-            .withFormerKeys("door.stream-credit");
+            .withEffects("clients wait although the server has capacity", "a single client can hold that much memory");
     static final Setting<ByteSize> REQUEST_BYTES_MAX = Setting.of(
                     "frontend.request-bytes-max",
                     SettingTypes.size(ByteSize.ofMebibytes(8), ByteSize.ofMebibytes(1 << 16)),
@@ -129,8 +127,7 @@ public final class ServerSettings {
                     "Memory for the unanswered requests of all clients together, capped at 3/64 of the"
                             + " memory budget. Beyond it, requests are rejected with OVERLOADED. It also limits the"
                             + " results that clients have not read yet, to at most 1/32 of the budget.")
-            .withEffects("OVERLOADED under normal load", "requests queue for longer under overload")
-            .withFormerKeys("door.request-bytes-max");
+            .withEffects("OVERLOADED under normal load", "requests queue for longer under overload");
     static final Setting<ByteSize> STREAM_RESULTS = Setting.of(
                     "frontend.stream-results",
                     SettingTypes.size(ByteSize.ofMebibytes(1), ByteSize.ofMebibytes(1_024)),
@@ -139,24 +136,21 @@ public final class ServerSettings {
                             + " it, further reads on that stream wait.")
             .withEffects(
                     "large scan pages are read one at a time",
-                    "higher memory use for each client that does not read its results")
-            .withFormerKeys("door.stream-results");
+                    "higher memory use for each client that does not read its results");
     static final Setting<Duration> FRONTEND_HEARTBEAT = Setting.of(
                     "frontend.heartbeat",
                     SettingTypes.duration(Duration.ofMillis(50), Duration.ofMillis(500)),
                     Duration.ofMillis(300),
                     "Each side of a client stream sends a frame at least this often. A client switches to"
                             + " another server after 1 s without a frame.")
-            .withEffects("idle streams cost CPU time", "one late frame makes the server look dead")
-            .withFormerKeys("door.heartbeat");
+            .withEffects("idle streams cost CPU time", "one late frame makes the server look dead");
     static final Setting<Duration> REPLICA_WAIT = Setting.of(
                     "frontend.replica-wait",
                     SettingTypes.duration(Duration.ofMillis(10), Duration.ofSeconds(10)),
                     Duration.ofMillis(200),
                     "How long a read with a session token waits for this replica to catch up. After that, the"
                             + " client tries another replica.")
-            .withEffects("reads bounce from replica to replica", "reads stall on a replica that is far behind")
-            .withFormerKeys("door.replica-wait");
+            .withEffects("reads bounce from replica to replica", "reads stall on a replica that is far behind");
     static final Setting<Duration> SLOW_REQUEST = Setting.of(
                     "frontend.slow-request",
                     SettingTypes.duration(Duration.ofMillis(1), Duration.ofHours(1)),
@@ -170,22 +164,19 @@ public final class ServerSettings {
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofMinutes(10)),
                     Duration.ofSeconds(10),
                     "A stream is closed if its client sends nothing, or reads nothing, for this long.")
-            .withEffects("a short pause disconnects a client", "dead clients hold memory for longer")
-            .withFormerKeys("door.silence");
+            .withEffects("a short pause disconnects a client", "dead clients hold memory for longer");
     static final Setting<Duration> RETRY_AFTER = Setting.of(
                     "frontend.retry-after",
                     SettingTypes.duration(Duration.ofMillis(1), Duration.ofSeconds(10)),
                     Duration.ofMillis(20),
                     "How long a client is told to wait after a request is rejected because of overload.")
-            .withEffects("rejected clients retry at once and cost CPU time", "the server is idle after a burst")
-            .withFormerKeys("door.retry-after");
+            .withEffects("rejected clients retry at once and cost CPU time", "the server is idle after a burst");
     static final Setting<Duration> EXPIRY_INTERVAL = Setting.of(
                     "frontend.expiry-interval",
                     SettingTypes.duration(Duration.ofMillis(10), Duration.ofSeconds(5)),
                     Duration.ofMillis(50),
                     "How often waiting requests are checked for an expired deadline.")
-            .withEffects("higher CPU use", "expired requests are answered late")
-            .withFormerKeys("door.sweep");
+            .withEffects("higher CPU use", "expired requests are answered late");
     static final Setting<Duration> BARRIER_HEDGE = Setting.of(
                     "barrier.hedge",
                     SettingTypes.duration(Duration.ofMillis(1), Duration.ofSeconds(10)),

@@ -91,30 +91,6 @@ final class ServerSettingsTest {
                 .isLessThanOrEqualTo(config.frontend().streamCreditBytes() / 4);
     }
 
-    /** The test kit passes its server settings through {@link ConfigLoader#flags} as well. */
-    @ParameterizedTest
-    @CsvSource({
-        "door.streams-max, frontend.streams-max, 7",
-        "door.stream-credit, frontend.stream-credit, 5MiB",
-        "door.stream-results, frontend.stream-results, 5MiB",
-        "door.request-bytes-max, frontend.request-bytes-max, 9MiB",
-        "door.heartbeat, frontend.heartbeat, 70ms",
-        "door.silence, frontend.idle-timeout, 7s",
-        "door.replica-wait, frontend.replica-wait, 70ms",
-        "door.retry-after, frontend.retry-after, 70ms",
-        "door.sweep, frontend.expiry-interval, 70ms",
-    })
-    void keysOfTheFirstReleaseStillWork(String formerKey, String key, String value) {
-        Config config = new ConfigLoader(ServerSettings.all())
-                .flags(Map.of(formerKey, value))
-                .load();
-
-        assertThat(ServerSettings.all().all())
-                .filteredOn(setting -> setting.key().equals(key))
-                .singleElement()
-                .satisfies(setting -> assertThat(config.text(setting)).isEqualTo(value));
-        assertThat(FILE).content().contains(key).doesNotContain(formerKey, "RINGKV_DOOR_");
-    }
 
     @Test
     void unknownSettingIsRefusedWithTheNearestOne() {

@@ -34,7 +34,7 @@ final class ClusterSettingsScriptIT {
                 .variable("RINGKV_SNAPSHOT_ENTRIES", "100")
                 .variable("RINGKV_DOWN_AFTER", "30s")
                 .variable("RINGKV_STOP_TIMEOUT", "9s")
-                .variable("RINGKV_DOOR_SILENCE", "7s")
+                .variable("RINGKV_FRONTEND_IDLE_TIMEOUT", "7s")
                 .variable("RINGKV_RESP_PORT", "+4")
                 .variable("RINGKV_SNAPSHOT", "misspelled");
         Path tree = directory.resolve("tree");
@@ -49,12 +49,12 @@ final class ClusterSettingsScriptIT {
 
         assertThat(Files.readAllLines(tree.resolve("server")))
                 .contains("RINGKV_SNAPSHOT_ENTRIES=100", "RINGKV_STOP_TIMEOUT=9s", "RINGKV_SNAPSHOT=misspelled")
-                .contains("RINGKV_DOOR_SILENCE=7s", "RINGKV_RESP_PORT=+4")
+                .contains("RINGKV_FRONTEND_IDLE_TIMEOUT=7s", "RINGKV_RESP_PORT=+4")
                 .doesNotContain("RINGKV_DOWN_AFTER=30s");
         assertThat(Files.readAllLines(tree.resolve("manager")))
                 .contains("RINGKV_DOWN_AFTER=30s", "RINGKV_STOP_TIMEOUT=9s", "RINGKV_SNAPSHOT=misspelled")
                 .contains("member.replace-after=10s")
-                .doesNotContain("RINGKV_SNAPSHOT_ENTRIES=100", "RINGKV_DOOR_SILENCE=7s", "down-after=10s");
+                .doesNotContain("RINGKV_SNAPSHOT_ENTRIES=100", "RINGKV_FRONTEND_IDLE_TIMEOUT=7s", "down-after=10s");
     }
 
     private static void copyConfiguration(Path tree) throws IOException {

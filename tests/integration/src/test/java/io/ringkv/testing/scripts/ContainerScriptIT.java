@@ -110,13 +110,11 @@ final class ContainerScriptIT {
                         .noneMatch(option -> option.matches("-XX:(TieredStopAtLevel|.*Inline|.*TrapLimit).*"));
             }
         }
-        machine.variable("RINGKV_JIT", "quick");
-        assertThat(options("node")).contains(paced);
 
         machine.variable("RINGKV_JIT", "default");
         assertThat(options("server")).doesNotContain(paced);
         assertThat(machine.variable("RINGKV_JIT", "fast").run("ringkv", "node").err())
-                .contains("RINGKV_JIT must be default or quick");
+                .contains("RINGKV_JIT must be default, or unset");
     }
 
     @Test
