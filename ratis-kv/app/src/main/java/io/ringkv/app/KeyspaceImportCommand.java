@@ -83,7 +83,7 @@ final class KeyspaceImportCommand extends KeyspaceLoadCommand {
         if (snapshot != null) {
             return SnapshotSource.with(snapshot, Path.of(System.getProperty("java.io.tmpdir")), source -> {
                 lacksHash = !source.hasHash();
-                Optional<List<ByteString>> deleted = source.lastDeletions().at(level());
+                Optional<List<ByteString>> deleted = source.lastDeletions().keys();
                 skipsRevision = deleted.isEmpty();
                 return keyspace.load(
                         source,

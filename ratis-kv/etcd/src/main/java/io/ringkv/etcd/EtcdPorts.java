@@ -111,13 +111,7 @@ public final class EtcdPorts implements AutoCloseable {
         this.random = random;
         this.gateway = gateway;
         this.access = access;
-        this.passwords = new PasswordHashes(
-                access,
-                () -> gateway.owner()
-                        .maps()
-                        .current()
-                        .map(ShardMap::activeLevel)
-                        .orElse(FeatureLevel.LOWEST));
+        this.passwords = new PasswordHashes(access);
         this.self = self;
         this.meters = meters;
         this.clock = clock;
@@ -275,7 +269,7 @@ public final class EtcdPorts implements AutoCloseable {
         }
 
         /**
-         * Creates the default keyspace once the cluster allows it. The first request would do so too, but commands such
+         * Creates the default keyspace once the cluster has shards. The first request would do so too, but commands such
          * as {@code keyspace list} should find it before that.
          */
         private void createDefault() {
@@ -285,7 +279,7 @@ public final class EtcdPorts implements AutoCloseable {
             if (gateway.owner()
                     .maps()
                     .current()
-                    .filter(map -> map.isComplete() && Feature.KEYSPACES.isActive(map.activeLevel()))
+                    .filter(ShardMap::isComplete)
                     .isEmpty()) {
                 retry.run();
                 return;

@@ -208,11 +208,6 @@ public final class Gateway implements AutoCloseable {
         if (isGiven(config.http())) {
             listen("http", config.http().resolve("http.port", owner.address.port()), http);
         }
-        IntSupplier level = () -> owner.maps
-                .current()
-                .filter(ShardMap::isComplete)
-                .map(ShardMap::activeLevel)
-                .orElse(FeatureLevel.HIGHEST);
         open(
                 "resp",
                 config.resp(),
@@ -220,7 +215,6 @@ public final class Gateway implements AutoCloseable {
                         this::newLogin,
                         config.redis(),
                         owner.time,
-                        level,
                         scripts,
                         new SharedCommits(NanoClock.system()),
                         refusedCommands));

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps one mirror equal to its source, in steps that any thread may run, one at a time.
  *
- * <p>Invariant: after a start, a failure, or any change of the source's identity or of the target's feature level, it
+ * <p>Invariant: after a start, a failure, or any change of the source's identity, it
  * applies nothing until {@link MirrorStart} has found that the source continues the mirror.
  */
 final class Follower {
@@ -47,10 +47,8 @@ final class Follower {
 
     /**
      * What has been verified, and is applied.
-     *
-     * @param level of the target before the verification, which records only what that level allows
      */
-    private record Session(int level, KeyspaceRecord keyspace, Head source, Replay replay, Upkeep upkeep) {}
+    private record Session( KeyspaceRecord keyspace, Head source, Replay replay, Upkeep upkeep) {}
 
     private final MirrorSource source;
     private final MirrorTarget target;
@@ -156,12 +154,9 @@ final class Follower {
             Session current = session;
             if (current == null) {
                 resume(began);
-            } else if (current.level() == target.level()) {
-                advance(current, offered, offeredNanos);
             } else {
-                // The next step compares all keys, which is work for a slow thread.
-                session = null;
-            }
+advance(current, offered, offeredNanos);
+}
         } catch (RingKvException e) {
             fail(e);
         } catch (RuntimeException e) {
@@ -175,7 +170,6 @@ final class Follower {
     private void resume(long began) {
         beats.forget();
         users.forget();
-        int level = target.level();
         MirrorStart.Result result = start.run(replayFailure);
         replayFailure = "";
         if (result.refusal() != null) {
@@ -186,7 +180,6 @@ final class Follower {
         }
         KeyspaceRecord keyspace = result.sides().target();
         Session verified = new Session(
-                level,
                 keyspace,
                 result.sides().source(),
                 new Replay(source, target, keyspace, options.owner()),

@@ -41,7 +41,7 @@ public final class MirrorCopies {
     public Imported importAll(KeyspaceLimits limits, boolean allowsWrites, Supplier<Runnable> users) {
         Head head = source.head();
         target.requireOther(head);
-        Optional<List<ByteString>> deleted = source.deletionsAt(head.revision()).at(target.level());
+        Optional<List<ByteString>> deleted = source.deletionsAt(head.revision()).keys();
         KeyspaceAdminOp.Create create = KeyspaceAdminOp.Create.newBuilder()
                 .setLoadRevision(head.revision() + (deleted.isEmpty() ? 1 : 0))
                 .setLimits(limits)
@@ -54,7 +54,7 @@ public final class MirrorCopies {
                     users.get());
             KeyspaceRecord filled = target.describe();
             // Under other numbers, the revisions of the source cannot follow.
-            if (filled.getRevision() == head.revision() && Feature.MIRRORS.isActive(target.level())) {
+            if (filled.getRevision() == head.revision() ) {
                 catchUp(filled, 0);
             }
             return new Imported(target.copy.open(id, limits, 0), deleted.isEmpty());
@@ -87,7 +87,7 @@ public final class MirrorCopies {
             Head head, KeyspaceMirror mirror, KeyspaceLimits limits, boolean withHistory, Runnable whileClosed) {
         long start =
                 withHistory ? source.historyFrom(Math.max(1, head.revision() - HISTORY_REVISIONS)) : head.revision();
-        Optional<List<ByteString>> deleted = source.deletionsAt(start).at(Feature.MIRRORS.level());
+        Optional<List<ByteString>> deleted = source.deletionsAt(start).keys();
         KeyspaceAdminOp.Create create = KeyspaceAdminOp.Create.newBuilder()
                 .setLoadRevision(start)
                 .setLimits(limits)

@@ -276,7 +276,6 @@ public final class MirrorRun {
 
     /** Repeats a round until it returns true. */
     private void repeat(BooleanSupplier round) {
-        Feature.MIRRORS.require(targets.level(), "A mirror");
         workers.repeat(Beats.MILLIS, this::beat);
         try {
             long start = options.clock().nanos();

@@ -67,7 +67,7 @@ final class MirrorStart {
 
     /** @param replayFailure why the source's next revision could not be applied; empty if it was not tried */
     Result run(String replayFailure) {
-        FollowPlan plan = new FollowPlan(options.owner(), options.acceptsSource(), target.recordsLineages());
+        FollowPlan plan = new FollowPlan(options.owner(), options.acceptsSource());
         Evidence evidence = Evidence.NONE;
         Sides examined = null;
         source.disconnect();
@@ -234,11 +234,7 @@ final class MirrorStart {
         Optional<Runnable> install = prepareUsers(sides, sides.target().hasMirror());
         if (sides.target().hasMirror()) {
             // A late request may still open that copy, which must then stay.
-            if (target.recordsLineages()) {
-                target.send(sides.target().getId(), step().setAbandon(true));
-            } else {
-                target.copy.delete(sides.target().getId());
-            }
+            target.send(sides.target().getId(), step().setAbandon(true));
             owned.accept(0);
         }
         KeyspaceMirror mirror = own(KeyspaceMirror.newBuilder().setSource(head.source()), head);
@@ -262,13 +258,7 @@ final class MirrorStart {
 
     private KeyspaceRecord copyAgain(Sides sides, String cause, boolean isForeign) {
         owned.accept(sides.target().getId());
-        if (isForeign && !target.recordsLineages()) {
-            throw Feature.LINEAGES
-                    .refusal(target.level(), "--accept-source")
-                    .toException(LevelRefusal.ADVICE + ", or delete the mirror");
-        }
-        // Below feature level 7, the users of the same history follow after the keys.
-        Optional<Runnable> install = target.recordsLineages() ? prepareUsers(sides, isForeign) : Optional.empty();
+        Optional<Runnable> install = prepareUsers(sides, isForeign);
         List<String> granted = isForeign ? users.clusterGrants() : List.of();
         problems.accept("Copying again. " + cause);
         options.note(target.name(), "is copied again, and keeps its state until then. " + cause);

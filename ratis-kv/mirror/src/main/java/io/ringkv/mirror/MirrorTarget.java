@@ -40,13 +40,7 @@ public final class MirrorTarget {
         return calls.name();
     }
 
-    int level() {
-        return shards.map().activeLevel();
-    }
 
-    boolean recordsLineages() {
-        return Feature.LINEAGES.isActive(level());
-    }
 
     KeyspaceRecord describe() {
         return Waits.result(calls.describe());
@@ -54,7 +48,7 @@ public final class MirrorTarget {
 
     /** The deleted keyspaces of the name, the latest last. */
     List<DeletedKeyspace> earlierLives() {
-        return recordsLineages() ? KeyspaceRules.deleted(Waits.result(users.read(name())), name()) : List.of();
+        return  KeyspaceRules.deleted(Waits.result(users.read(name())), name());
     }
 
     /** Returns the record once no copy is being installed. */

@@ -144,7 +144,7 @@ final class Promotion {
         compared = sides.source();
         sides.fencesToSeal().forEach(source::seal);
         Optional<RingKvException> obstacle =
-                PromotionPlan.obstacleToBegin(sides, options.aborts(), target.recordsLineages());
+                PromotionPlan.obstacleToBegin(sides, options.aborts());
         if (obstacle.isPresent() && sides.target().hasMirror()) {
             // The admin may go on with --force, which does not ask the source.
             users.shutOutLaterOwners(sides);
@@ -173,7 +173,7 @@ final class Promotion {
         Head head = Objects.requireNonNull(compared);
         replay = new Replay(source, target, keyspace, 0);
         replay.compare();
-        if (target.recordsLineages() && !keyspace.getMirror().getSource().equals(head.source())) {
+        if ( !keyspace.getMirror().getSource().equals(head.source())) {
             target.send(keyspace.getId(), MirrorStep.newBuilder().setAdopt(head.source()));
         }
         checksRights = source.checksRightsWhenFenced();
@@ -198,7 +198,7 @@ final class Promotion {
         followLimits(target.beside(source));
     }
 
-    /** A process of release 0.6 has not recorded which limits its operator has set, so its mirror keeps all. */
+    /** A mirror that was last claimed below feature level 7 has no record of its own limits, so it keeps all. */
     private void followLimits(Sides sides) {
         KeyspaceRecord mirror = sides.target();
         KeyspaceLimits wanted =

@@ -41,7 +41,7 @@ final class Replacement {
             KeyspaceLimits limits,
             Optional<Runnable> installUsers) {
         long id = keyspace.getId();
-        Optional<List<ByteString>> deleted = source.deletionsAt(head.revision()).at(Feature.MIRRORS.level());
+        Optional<List<ByteString>> deleted = source.deletionsAt(head.revision()).keys();
         MirrorStep.Part.Builder part = MirrorStep.Part.newBuilder().setCopy(target.random.nextLong(1, Long.MAX_VALUE));
         target.send(
                 id,

@@ -317,21 +317,11 @@ public final class SourceCluster {
 
         @Override
         public void raise(long fence) {
-            int level = shards.map().activeLevel();
-            if (!Feature.MIRRORS.isActive(level)) {
-                throw new LevelRefusal("A fence", Feature.MIRRORS.level(), "the source", level)
-                        .toException(LevelRefusal.ADVICE + " there");
-            }
             Waits.result(calls.administer(
                     id.get(),
-                    hasSeals()
-                            ? KeyspaceAdminOp.newBuilder().setFence(fenceOf(fence))
-                            : KeyspaceAdminOp.newBuilder().setRaise(KeyspaceMirrors.alarmOf(fence))));
+                    KeyspaceAdminOp.newBuilder().setFence(fenceOf(fence))));
         }
 
-        private boolean hasSeals() {
-            return Feature.LINEAGES.isActive(shards.map().activeLevel());
-        }
 
         private KeyspaceAdminOp.Fence.Builder fenceOf(long member) {
             return KeyspaceAdminOp.Fence.newBuilder().setMember(member).setEpoch(epoch);
@@ -339,11 +329,7 @@ public final class SourceCluster {
 
         @Override
         public void seal(long fence) {
-            if (hasSeals()) {
-                Waits.result(calls.administer(
-                        id.get(),
-                        KeyspaceAdminOp.newBuilder().setFence(fenceOf(fence).setSeal(true))));
-            }
+            Waits.result(calls.administer(id.get(), KeyspaceAdminOp.newBuilder().setFence(fenceOf(fence).setSeal(true))));
         }
 
         @Override

@@ -49,14 +49,9 @@ public final class TargetCluster {
 
     /** The deletions whose keyspace has a copy here. Blocks. Unless the name is empty, it may leave out the others. */
     List<DeletedKeyspace> deletedOriginals(String name) {
-        return Feature.LINEAGES.isActive(level())
-                ? Waits.result(users.read(name)).getDeletedKeyspacesList().stream()
+        return  Waits.result(users.read(name)).getDeletedKeyspacesList().stream()
                         .filter(KeyspaceRules::hasRemainingCopy)
-                        .toList()
-                : List.of();
+                        .toList();
     }
 
-    int level() {
-        return shards.map().activeLevel();
-    }
 }

@@ -169,16 +169,13 @@ final class UserSync {
 
     private void tellLives(Head head, Runnable check) {
         List<DeletedKeyspace> lives = source.earlierLives();
-        if (target.recordsLineages()) {
-            prepareLives(KeyspaceLives.idsWithKept(head.keyspace(), lives), lives, check)
-                    .run();
-        }
+        prepareLives(KeyspaceLives.idsWithKept(head.keyspace(), lives), lives, check).run();
         toldLives = lives;
     }
 
     /** The lives that the source's name has had, if they concern the certificates of the mirror. */
     private List<DeletedKeyspace> readLives(Head head, boolean isExact) {
-        if (!target.recordsLineages() || !head.source().getName().equals(target.name())) {
+        if ( !head.source().getName().equals(target.name())) {
             return List.of();
         }
         var unused = source.users(isExact);
@@ -217,7 +214,7 @@ final class UserSync {
      * promotion too. It takes that back if the original was restored.
      */
     void shutOutLaterOwners(Sides sides) {
-        if (!target.recordsLineages() || !NameHistory.hasCopy(sides)) {
+        if ( !NameHistory.hasCopy(sides)) {
             return;
         }
         List<DeletedKeyspace> lives = historyOf(sides).toRecord();
@@ -344,7 +341,7 @@ final class UserSync {
                 : prepareKeeping(wanted, isProtected, ticket);
     }
 
-    /** Only a new protection shuts out the servers that lack it, or below feature level 7 waits for them. */
+    /** Only a change that enables authentication makes the servers with older rules refuse the keyspace. */
     private Runnable prepareKeeping(AccessRules wanted, boolean hasProtection, long ticket) {
         return target.users.prepare(
                 target.name(),
@@ -382,14 +379,12 @@ final class UserSync {
 
     /** @param digest of the source's users before a fence, or 0 to follow them again */
     void recordChecked(KeyspaceRecord mirror, long digest) {
-        if (target.recordsLineages()) {
-            target.send(
+        target.send(
                     mirror.getId(),
                     MirrorStep.newBuilder()
                             .setCheckedUsers(MirrorStep.CheckedUsers.newBuilder()
                                     .setAttemptId(mirror.getMirror().getAttemptId())
                                     .setDigest(digest)));
-        }
     }
 
     /** Fails if the users differ from those that the source had before a fence under which it checked no rights. */

@@ -51,9 +51,9 @@ final class UserTickets {
         });
     }
 
-    /** A new ticket, or 0 below feature level 7. */
+    /** A new ticket. */
     long next() {
-        return target.recordsLineages() ? target.random.nextLong(1, Long.MAX_VALUE) : 0;
+        return  target.random.nextLong(1, Long.MAX_VALUE);
     }
 
     /** Sets a ticket, and then runs a step that checks the mirror's record and makes a change with that ticket. */
@@ -74,9 +74,7 @@ final class UserTickets {
      * would keep ending the other's ticket.
      */
     <T> T holdOnce(long ticket, Supplier<T> step) {
-        if (ticket != 0) {
-            target.users.setTicket(target.name(), ticket);
-        }
+        target.users.setTicket(target.name(), ticket);
         return step.get();
     }
 }

@@ -1,5 +1,6 @@
 package io.ringkv.etcd.call;
 
+import io.ringkv.common.FeatureLevel;
 import io.grpc.Status;
 import io.ringkv.auth.rules.Claim;
 import io.ringkv.client.keyspace.KeyspaceLives;
@@ -28,21 +29,19 @@ import org.jspecify.annotations.Nullable;
 final class CertificateCheck {
     private final KeyspaceAccess access;
     private final CertificateScope scope;
-    private final IntSupplier level;
 
     /** A future runs its dependents in reverse order, and the requests of a stream must keep theirs. */
     private final Queue<CompletableFuture<Boolean>> waiting = new ArrayDeque<>();
 
     private @Nullable CompletableFuture<?> result;
 
-    private CertificateCheck(KeyspaceAccess access, CertificateScope scope, IntSupplier level) {
+    private CertificateCheck(KeyspaceAccess access, CertificateScope scope) {
         this.access = access;
         this.scope = scope;
-        this.level = level;
     }
 
     /** Returns null if the call needs no check. */
-    static @Nullable CertificateCheck of(KeyspaceAccess access, RemoteKeyspace keyspace) {
+    static @Nullable CertificateCheck of(KeyspaceAccess access) {
         Claim claim = access.caller().claim();
         if (claim.kind() != Claim.Kind.CERTIFICATE) {
             return null;
@@ -53,7 +52,7 @@ final class CertificateCheck {
         boolean isNeeded = !scope.equals(client.checkedScope())
                 && (!client.peer().keyspaceIds().isEmpty()
                         || client.policy().isTenantOf(claim.user(), access.keyspace()));
-        return isNeeded ? new CertificateCheck(access, scope, keyspace::level) : null;
+        return isNeeded ? new CertificateCheck(access, scope) : null;
     }
 
     /**
@@ -95,7 +94,7 @@ final class CertificateCheck {
             if (acceptedIds(keyspace).noneMatch(peer.keyspaceIds()::contains)) {
                 throw access.refusedCertificate("is bound to the id of another keyspace than " + scope.keyspace());
             }
-        } else if (peer.issuedMillis() > KeyspaceMirrors.ownedUntilMillis(keyspace, level.getAsInt())) {
+        } else if (peer.issuedMillis() > KeyspaceMirrors.ownedUntilMillis(keyspace, FeatureLevel.HIGHEST)) {
             throw refusalOfLater(keyspace);
         }
         if (keyspace.getState() == KeyspaceRecord.State.OPEN) {

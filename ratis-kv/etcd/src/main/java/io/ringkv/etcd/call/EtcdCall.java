@@ -146,7 +146,7 @@ public final class EtcdCall {
         this.access = access;
         this.keyspace = keyspace;
         this.admission = new CallAdmission(method, access, keyspace.queue(), endListeners);
-        this.certificate = method.trait() == Trait.PUBLIC ? null : CertificateCheck.of(access, keyspace);
+        this.certificate = method.trait() == Trait.PUBLIC ? null : CertificateCheck.of(access);
         this.startNanos = clock().nanos();
         this.reads = admitted(read -> unlessEnded(timeout -> keyspace.read(read, timeout)));
         this.needsLeader = needsLeader;

@@ -28,7 +28,7 @@ public final class HealthCheckSubject {
             KeyspaceAccess access = KeyspaceAccess.of(client, found, action, !token.isEmpty());
             access.requireAny();
             RemoteKeyspace keyspace = client.server().keyspaces().apply(access.keyspace());
-            CertificateCheck check = CertificateCheck.of(access, keyspace);
+            CertificateCheck check = CertificateCheck.of(access);
             return (check == null ? CompletableFuture.allOf() : check.verify(keyspace::read))
                     .thenApply(passed -> Optional.of(keyspace));
         } catch (RuntimeException refusal) {

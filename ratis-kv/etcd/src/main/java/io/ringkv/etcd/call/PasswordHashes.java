@@ -1,5 +1,6 @@
 package io.ringkv.etcd.call;
 
+import io.ringkv.common.FeatureLevel;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.ringkv.auth.AccessControl;
@@ -19,19 +20,16 @@ public final class PasswordHashes {
     private static final int CONVERTED_MAX = 4_096;
 
     private final AccessControl access;
-    private final IntSupplier level;
     private final Cache<PasswordHash, CompletableFuture<PasswordHash>> converted =
             CacheBuilder.newBuilder().maximumSize(CONVERTED_MAX).build();
 
-    /** @param level the active feature level of the cluster */
-    public PasswordHashes(AccessControl access, IntSupplier level) {
+    public PasswordHashes(AccessControl access) {
         this.access = access;
-        this.level = level;
     }
 
     /** Hashes a new password, as {@link AccessControl#hash} describes. */
     public CompletableFuture<PasswordHash> create(String keyspace, String password) {
-        return access.hash(keyspace, () -> Passwords.hashInKeyspace(password, level.getAsInt()));
+        return access.hash(keyspace, () -> Passwords.hashInKeyspace(password, FeatureLevel.HIGHEST));
     }
 
     /** Notes that the password matches the stored hash. */

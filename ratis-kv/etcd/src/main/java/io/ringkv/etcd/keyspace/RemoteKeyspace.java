@@ -87,21 +87,15 @@ public final class RemoteKeyspace {
         return counts;
     }
 
-    /** The feature level of the cluster. */
-    public int level() {
-        return calls.calls().level();
-    }
 
     /** Returns a random lease id with 16 hexadecimal digits, as the ids of etcd have. */
     public long newLeaseId() {
         return random.nextLong(1L << 60, Long.MAX_VALUE);
     }
 
-    /** Makes a write a bulk deletion with a new id, unless the cluster's feature level has no records for those. */
+    /** Makes a write a bulk deletion with a new id. */
     public void markAsDeletion(KeyspaceWriteOp.Builder write, String user) {
-        if (Feature.DELETION_RECORDS.isActive(level())) {
-            write.getDeletionBuilder().setId(random.nextLong() | 1).setUser(user);
-        }
+        write.getDeletionBuilder().setId(random.nextLong() | 1).setUser(user);
     }
 
     public ResponseHeader header(long revision) {

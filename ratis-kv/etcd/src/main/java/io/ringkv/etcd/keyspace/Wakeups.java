@@ -62,7 +62,7 @@ public final class Wakeups {
                 changedNanos = revision != lastRevision ? clock.nanos() : changedNanos;
                 lastRevision = revision;
                 return maps.get()
-                        .filter(map -> !isBusy && Feature.MANY_TENANTS.isActive(map.activeLevel()))
+                        .filter(_ -> !isBusy)
                         .map(map -> map.shardFor(token))
                         .map(shard -> polls.computeIfAbsent(shard.range(), range -> new Poll(shard))
                                 .await(keyspace, revision))
@@ -95,14 +95,11 @@ public final class Wakeups {
 
         private void send() {
             isRunning = true;
-            boolean canIgnore = maps.get()
-                    .filter(map -> Feature.IGNORED_KEYSPACES.isActive(map.activeLevel()))
-                    .isPresent();
             var unused = shards.get()
                     .call(
                             shard.id(),
                             OperationType.OPERATION_TYPE_KEYSPACE_READ,
-                            canIgnore ? idle.requestIgnoringBusy() : idle.request(true),
+                            idle.requestIgnoringBusy(),
                             RemoteKeyspace.TIMEOUT)
                     .thenApplyAsync(idle::accept, loop)
                     .whenCompleteAsync(this::answered, loop);

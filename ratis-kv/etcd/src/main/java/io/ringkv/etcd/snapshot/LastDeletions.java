@@ -38,10 +38,8 @@ public final class LastDeletions {
         }
     }
 
-    /** Returns all keys, unless a cluster at this feature level cannot get them. */
-    public Optional<List<ByteString>> at(int level) {
-        return isComplete && (keys.isEmpty() || Feature.IMPORTED_DELETIONS.isActive(level))
-                ? Optional.of(List.copyOf(keys))
-                : Optional.empty();
-    }
+/** Returns all keys, unless they are unknown or too large for one log entry. */
+public Optional<List<ByteString>> keys() {
+return isComplete ? Optional.of(List.copyOf(keys)) : Optional.empty();
+}
 }

@@ -13,13 +13,12 @@ final class LastDeletionsTest {
     void givesAllKeysOrNone() {
         LastDeletions deletions = new LastDeletions();
         ByteString key = ByteString.copyFrom(new byte[1_024]);
-        assertThat(deletions.at(Feature.KEYSPACES.level())).contains(List.of());
+        assertThat(deletions.keys()).contains(List.of());
 
         deletions.add(key);
-        assertThat(deletions.at(Feature.KEYSPACES.level())).isEmpty();
-        assertThat(deletions.at(Feature.IMPORTED_DELETIONS.level())).contains(List.of(key));
+        assertThat(deletions.keys()).contains(List.of(key));
 
         Collections.nCopies(1_024, key).forEach(deletions::add);
-        assertThat(deletions.at(Feature.IMPORTED_DELETIONS.level())).isEmpty();
+        assertThat(deletions.keys()).isEmpty();
     }
 }

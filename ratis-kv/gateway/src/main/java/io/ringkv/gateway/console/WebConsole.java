@@ -175,8 +175,7 @@ public final class WebConsole {
     }
 
     /**
-     * The answer is empty if it is not wanted, or if the manager does not give it, as one of an earlier release may
-     * not.
+     * The answer is empty if it is not wanted, or if the manager does not give it.
      */
     private CompletableFuture<Answer> ask(Question question, boolean isWanted) {
         return isWanted

@@ -52,8 +52,6 @@ import org.jspecify.annotations.Nullable;
 public final class Store {
     private static final int IDEMPOTENCY_KEY_CHARS_MAX = 255;
 
-    /** Each round is won by some writer, so this many can contend for one key. */
-    private static final int UPDATE_ROUNDS_MAX = 256;
 
     /** Smaller writes skip the {@link WriteWindow}, so that ordinary values never wait behind a burst. */
     private static final int LARGE_WRITE_BYTES = 64 << 10;
@@ -169,7 +167,7 @@ public final class Store {
         return login.client().joinSnapshot(id, ReadOptions.defaults().timeout());
     }
 
-    /** Counts keys. Below feature level 5 that takes a scan. */
+    /** Counts keys. */
     public CompletableFuture<Long> count(ScanRequest request, Reservation memory) {
         memory.need(TransactionView.KEY_SCAN_BYTES);
         return login.client().count(request);
@@ -349,37 +347,9 @@ public final class Store {
                                     holds ? Optional.of(new Written(transaction.revision(), 0)) : Optional.empty());
                             return afterCommit;
                         }))
-                .thenApply(Supplier::get)
-                .exceptionallyCompose(failure -> Failures.of(failure).code() == ErrorCode.OPERATION_UNSUPPORTED
-                        ? update(write, read, condition, 1)
-                        : CompletableFuture.failedFuture(failure));
+                .thenApply(Supplier::get);
     }
 
-    /**
-     * For feature level 1, which has no transactions: writes if the key has not changed since it was read, or starts
-     * again.
-     */
-    private CompletableFuture<Updated> update(
-            Write write, ReadOptions read, Predicate<Optional<KeyValue>> condition, int round) {
-        return get(write.key(), read).thenCompose(before -> {
-            if (!condition.test(before)) {
-                return CompletableFuture.completedFuture(new Updated(before, Optional.empty()));
-            }
-            Expectation unchanged = before.map(entry -> Expectation.revision(entry.modRevision()))
-                    .orElse(Expectation.absent());
-            return write(write.expecting(unchanged))
-                    .thenApply(written -> new Updated(before, Optional.of(written)))
-                    .exceptionallyCompose(failure -> {
-                        if (Failures.of(failure).family() != ErrorFamily.CONDITION_FAILED) {
-                            throw Failures.of(failure);
-                        } else if (round == UPDATE_ROUNDS_MAX) {
-                            throw new RingKvException(
-                                    ErrorCode.OVERLOADED, "Other writers changed the key first, " + round + " times");
-                        }
-                        return update(write, read, condition, round + 1);
-                    });
-        });
-    }
 
     /** Reads one page of keys in order. It has at most {@link ScanRequest#pageEntries} entries and about 1 MiB. */
     public CompletableFuture<ScanPage> scan(ScanRequest request, Reservation memory) {

@@ -87,18 +87,15 @@ public final class RespProtocol implements Protocol {
 
     /**
      * Returns the source of the protocols for the connections of one port.
-     *
-     * @param featureLevel that of the cluster
      */
     public static Supplier<Protocol> factory(
             Supplier<Login> logins,
             RespConfig config,
             MajorityClock clock,
-            IntSupplier featureLevel,
             ScriptSandbox sandbox,
             SharedCommits commits,
             RefusedCommands refused) {
-        Ttls ttls = new Ttls(clock, featureLevel);
+        Ttls ttls = new Ttls(clock);
         Scripts scripts = new Scripts(sandbox, ttls, refused);
         KeyScan.Cursors cursors = new KeyScan.Cursors();
         AtomicLong ids = new AtomicLong();

@@ -121,17 +121,7 @@ final class StringCommands {
         if (set.keepsTtl() || set.hasExpired()) {
             return atomically(set.step(resp));
         } else if (set.ifPresent() || set.returnsOld()) {
-            GatewayCall withoutTransactions =
-                    memory -> store.update(write, set.returnsOld() ? ReadOptions.defaults() : WITHOUT_VALUE, old -> {
-                                memory.need(
-                                        old.map(entry -> entry.value().size()).orElse(0));
-                                return set.appliesIf(old.isPresent());
-                            })
-                            .thenApply(updated -> set.reply(
-                                    resp,
-                                    updated.written().isPresent(),
-                                    updated.before().map(KeyValue::value)));
-            return orIfUnsupported(keys, atomically(set.step(resp)), withoutTransactions);
+            return atomically(set.step(resp));
         } else if (set.ifAbsent()) {
             return create(write, Resp.OK, resp.value(Optional.empty()));
         }
@@ -169,32 +159,19 @@ final class StringCommands {
         Step<byte[]> step = ttls.expire(command);
         Expiry expiry = ttls.expiryOf(command);
         boolean hasConditions = command.arguments().size() > 2;
-        return hasConditions || expiry == null ? atomically(step) : setExpiry(step, Optional.of(expiry));
+        return hasConditions || expiry == null ? atomically(step) : setExpiry(command.key(), Optional.of(expiry));
     }
 
     private GatewayCall persist(Command command) {
-        return setExpiry(Ttls.persist(command), Optional.empty());
+        return setExpiry(command.expect(1, 1).key(), Optional.empty());
     }
 
-    /** One operation of the shard. Below feature level 3, the step does the same in a transaction. */
-    private GatewayCall setExpiry(Step<byte[]> step, Optional<Expiry> expiry) {
-        return orIfUnsupported(
-                step.keys(),
-                memory ->
-                        store.setExpiry(step.keys().get(0), expiry).thenApply(changed -> Resp.integer(changed ? 1 : 0)),
-                atomically(step));
-    }
+private GatewayCall setExpiry(Bytes key, Optional<Expiry> expiry) {
+return new KeysCall(List.of(key), memory -> store.setExpiry(key, expiry).thenApply(changed -> Resp.integer(changed ? 1 : 0)));
+}
 
-    private static GatewayCall orIfUnsupported(List<Bytes> keys, GatewayCall call, GatewayCall atLowerLevel) {
-        return new KeysCall(
-                keys,
-                memory -> call.run(memory)
-                        .exceptionallyCompose(failure -> Failures.of(failure).code() == ErrorCode.OPERATION_UNSUPPORTED
-                                ? atLowerLevel.run(memory)
-                                : CompletableFuture.failedFuture(failure)));
-    }
 
-    /** Atomic, unless that exceeds the limits of a transaction or the cluster's feature level has none. */
+    /** Atomic, unless that exceeds the limits of a transaction. */
     private GatewayCall delete(Command command) {
         List<Bytes> keys = command.keys();
         if (keys.size() == 1) {
@@ -205,7 +182,7 @@ final class StringCommands {
                 keys,
                 memory -> atomic.run(memory).exceptionallyCompose(failure -> {
                     RingKvException reason = Failures.of(failure);
-                    if (reason.code() != ErrorCode.TXN_TOO_LARGE && reason.code() != ErrorCode.OPERATION_UNSUPPORTED) {
+                    if (reason.code() != ErrorCode.TXN_TOO_LARGE ) {
                         throw reason;
                     }
                     return deleteEach(keys).exceptionally(stopped -> {

@@ -32,23 +32,18 @@ final class Ttls {
     static final Set<String> UNITS = Set.of("EX", "PX", "EXAT", "PXAT");
 
     private final MajorityClock clock;
-    private final IntSupplier featureLevel;
 
-    Ttls(MajorityClock clock, IntSupplier featureLevel) {
+    Ttls(MajorityClock clock) {
         this.clock = clock;
-        this.featureLevel = featureLevel;
     }
 
-    /** Null if the time has passed. Below feature level 3, a shard takes only TTLs, of at least a second. */
+    /** Null if the time has passed. */
     private @Nullable Expiry expiry(long millis, boolean isAbsolute) {
-        boolean hasDeadlines = Feature.DEADLINES.isActive(featureLevel.getAsInt());
         // Without an agreed time, the shard's leader decides whether a recent deadline has passed.
-        long now = hasDeadlines ? clock.agreedMillis().orElse(LONG_AGO_MILLIS) : clock.millis();
+        long now = clock.agreedMillis().orElse(LONG_AGO_MILLIS);
         long left = Math.max(0, millis) - (isAbsolute ? now : 0);
         if (left <= 0) {
             return null;
-        } else if (!hasDeadlines) {
-            return Expiry.after(Duration.ofMillis(Math.max(Limits.LEVEL_2_MIN_TTL_MILLIS, left)));
         }
         return isAbsolute ? Expiry.at(Instant.ofEpochMilli(millis)) : Expiry.after(Duration.ofMillis(millis));
     }

@@ -40,7 +40,6 @@ class RespProtocolTest {
                 logins,
                 new RespConfig(ordered, Map.of(2L, "two/"), false),
                 MajorityClock.alone(InstantSource.fixed(Instant.EPOCH)),
-                () -> FeatureLevel.HIGHEST,
                 new ScriptSandbox(1 << 20, new FairPool(2 << 20), () -> 0),
                 new SharedCommits(() -> 0),
                 refused);

@@ -172,9 +172,6 @@ final class AppendWorkload implements Workload {
 
     private WorkloadCall snapshot(List<MicroOperation> reads) {
         return call(reads, access -> {
-            if (!access.hasSnapshots()) {
-                return transaction(reads).action().perform(access);
-            }
             List<Optional<Bytes>> lists =
                     access.readSnapshot(reads.stream().map(this::key).toList());
             return answer(IntStream.range(0, reads.size())

@@ -121,11 +121,10 @@ record Bank(String name, List<Bytes> accounts, List<Long> opening) {
                 Function.BALANCES,
                 name,
                 Datum.nothing(),
-                access -> access.hasSnapshots()
-                        ? Answer.of(numbers(access.readSnapshot(accounts).stream()
+                access ->  Answer.of(numbers(access.readSnapshot(accounts).stream()
                                 .map(Bank::balance)
                                 .toList()))
-                        : balances(false).action().perform(access));
+                        );
     }
 
     private static boolean move(Transfer transfer, BlockingTransaction transaction) {

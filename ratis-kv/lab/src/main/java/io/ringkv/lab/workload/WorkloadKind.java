@@ -140,7 +140,6 @@ public enum WorkloadKind {
             return Optional.ofNullable(KeySpace.shardOf(Bytes.utf8(KeyspaceMessages.DEFAULT_NAME), map));
         }
     },
-    /** The workloads that need no more than feature level 1. */
     MIXED("register, set, counter, batch and scan at the same time") {
         @Override
         Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {

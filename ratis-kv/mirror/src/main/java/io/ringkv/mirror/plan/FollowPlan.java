@@ -14,14 +14,13 @@ import io.ringkv.rpc.support.Lineages;
  *
  * @param owner the id of the process
  * @param acceptsSource whether the admin has allowed the source to replace the mirror's state
- * @param recordsLineages whether the target's feature level allows that
  */
-public record FollowPlan(long owner, boolean acceptsSource, boolean recordsLineages) {
+public record FollowPlan(long owner, boolean acceptsSource) {
     /** What the process does next. */
     public enum Step {
         /** Read the keys of both sides for the {@link Evidence}. */
         EXAMINE,
-        /** Take the mirror over from a process that has ended, or complete a claim from below feature level 7. */
+        /** Take the mirror over from a process that has ended. */
         CLAIM,
         /** Turn the fenced keyspace into a mirror of its successor. */
         TURN,
@@ -59,7 +58,7 @@ public record FollowPlan(long owner, boolean acceptsSource, boolean recordsLinea
             step = Step.SETTLE_COPY;
         }
         boolean changes = step != Step.STOP && step != Step.EXAMINE;
-        boolean isClaimed = mirror.getOwner() == owner && (mirror.hasOwnLimits() || !recordsLineages);
+        boolean isClaimed = mirror.getOwner() == owner ;
         return changes && sides.target().hasMirror() && !isClaimed ? Step.CLAIM : step;
     }
 
@@ -81,22 +80,12 @@ public record FollowPlan(long owner, boolean acceptsSource, boolean recordsLinea
         return acceptsSource ? Step.REPLACE : Step.STOP;
     }
 
-    private Step adopting(Sides sides) {
+    private static Step adopting(Sides sides) {
         KeyspaceMirror.Source recorded = sides.target().getMirror().getSource();
         KeyspaceMirror.Source present = sides.source().source();
-        if (recordsLineages) {
-            return recorded.equals(present) ? Step.FOLLOW : Step.ADOPT;
-        }
-        // Below feature level 7, only a copy records another source.
-        return isRecorded(sides) ? Step.FOLLOW : Step.COPY_AGAIN;
+        return recorded.equals(present) ? Step.FOLLOW : Step.ADOPT;
     }
 
-    static boolean isRecorded(Sides sides) {
-        KeyspaceMirror.Source recorded = sides.target().getMirror().getSource();
-        KeyspaceMirror.Source present = sides.source().source();
-        return recorded.getId() == present.getId()
-                && (recorded.getHistory() == present.getHistory() || !sides.areIdentified());
-    }
 
     /** The reason for {@link Step#STOP}. */
     public static RingKvException refusal(Sides sides, Evidence evidence) {

@@ -71,7 +71,7 @@ public final class PromotionPlan {
     }
 
     /** Why no attempt may begin. An abort only needs the mirror, whose tag identifies its fences at any source. */
-    public static Optional<RingKvException> obstacleToBegin(Sides sides, boolean aborts, boolean recordsLineages) {
+    public static Optional<RingKvException> obstacleToBegin(Sides sides, boolean aborts) {
         KeyspaceRecord target = sides.target();
         if (!target.hasMirror()) {
             return refusal(ErrorCode.CONDITION_FAILED, "The keyspace " + sides.name() + " is not a mirror", "");
@@ -82,7 +82,7 @@ public final class PromotionPlan {
             return Optional.of(stillCopied(target));
         } else if (!sides.source().isOpen()) {
             return refusal(ErrorCode.KEYSPACE_NOT_FOUND, "The source is not open", "");
-        } else if (sides.relation() != Sides.Relation.FOLLOWS || !(recordsLineages || FollowPlan.isRecorded(sides))) {
+        } else if (sides.relation() != Sides.Relation.FOLLOWS ) {
             return refusal(
                     ErrorCode.INVALID_ARGUMENT,
                     "The mirror " + sides.name() + " was not copied from what now is "

@@ -51,8 +51,8 @@ final class FollowPlanTest {
         Sides sides = sides(RECORDED + " lineage { id: 4 epoch: 0 }", source);
         Evidence evidence = new Evidence(keys, situation);
 
-        assertThat(new FollowPlan(7, false, true).next(sides, evidence, false)).isEqualTo(expected);
-        assertThat(new FollowPlan(7, true, true).next(sides, evidence, false))
+        assertThat(new FollowPlan(7, false).next(sides, evidence, false)).isEqualTo(expected);
+        assertThat(new FollowPlan(7, true).next(sides, evidence, false))
                 .isEqualTo(expected == Step.STOP ? Step.REPLACE : expected);
     }
 
@@ -73,9 +73,7 @@ final class FollowPlanTest {
     void aMirrorOfRelease06ContinuesWithoutACopy() throws Exception {
         Sides sides = sides(RECORDED, "id: 4 revision: 20 former_mirror { tag: 5 }");
 
-        assertThat(new FollowPlan(7, false, false).next(sides, Evidence.EQUAL, false))
-                .isEqualTo(Step.FOLLOW);
-        assertThat(new FollowPlan(7, false, true).next(sides, Evidence.EQUAL, false))
+        assertThat(new FollowPlan(7, false).next(sides, Evidence.EQUAL, false))
                 .isEqualTo(Step.ADOPT);
     }
 }

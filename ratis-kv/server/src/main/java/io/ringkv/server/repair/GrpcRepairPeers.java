@@ -92,8 +92,7 @@ public final class GrpcRepairPeers implements RepairPeers {
     public CompletableFuture<Boolean> haveSnapshot(long index) {
         ShardMap map = maps.current().orElse(null);
         CompletableFuture<Boolean> all = CompletableFuture.completedFuture(map != null);
-        // Below this level, a peer may not understand the question.
-        if (map != null && Feature.COPIES_AT_CHECKPOINTS.isActive(map.activeLevel())) {
+        if (map != null ) {
             ReadRecordsRequest firstByte = request(map).toBuilder()
                     .setSnapshot(ReadRecordsRequest.SnapshotRange.newBuilder()
                             .setIndex(index)

@@ -176,7 +176,7 @@ public final class ReplicaReports {
             report.mergeFrom(keyspaces).setKeys(nativeKeys + keyspaces.getKeys());
             ControlRecord control = summary.control();
             report.setHistory((replica.serving()
-                            ? HistoryPins.report(control, meta.level(), replica.shardTimeMillis())
+                            ? HistoryPins.report(control, replica.shardTimeMillis())
                             : ShardHistory.newBuilder())
                     .setBytes(summary.counts().historyBytes())
                     .setFeedBytes(replica.reader().feedBytes()));

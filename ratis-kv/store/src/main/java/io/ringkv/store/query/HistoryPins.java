@@ -23,7 +23,7 @@ public final class HistoryPins {
      * The pins at this shard time, and the room that the leader has logged. The room for an undo is 0 if it has logged
      * none.
      */
-    public static ShardHistory.Builder report(ControlRecord control, int level, long now) {
+    public static ShardHistory.Builder report(ControlRecord control, long now) {
         List<ShardHistory.Pin> pins = new ArrayList<>();
         control.getPinsList().forEach(pin -> pins.add(report(Kind.BACKUP, pin, now)));
         control.getFeedPinsList().forEach(pin -> pins.add(report(Kind.BACKUP, pin, now)));
@@ -41,7 +41,7 @@ public final class HistoryPins {
         return ShardHistory.newBuilder()
                 .setRoomBytes(HistoryLog.roomBytes(control))
                 .setUndoRoomBytes(
-                        !Feature.HISTORY_ROOM.isActive(level) ? Limits.MAX_HISTORY_BYTES : control.getRoomBytes())
+                         control.getRoomBytes())
                 .addAllPins(pins.subList(0, Math.min(PINS_LISTED, pins.size())))
                 .setPinCount(pins.size());
     }

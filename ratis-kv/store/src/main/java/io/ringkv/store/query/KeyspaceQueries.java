@@ -368,7 +368,7 @@ public final class KeyspaceQueries {
                             keyspace.hasMirror() && keyspace.getState() == KeyspaceRecord.State.OPEN
                                     ? lease.getTtlMillis()
                                     : lease.getDeadlineMillis() - now),
-                    !Feature.RESTORED_LEASE_OWNERS.isActive(view.meta().level()) ? 0 : lease.getOwner()));
+                     lease.getOwner()));
         }
     }
 }

@@ -230,7 +230,7 @@ final class EtcdSourceIT {
         long start = 3;
         EtcdSource copying = sourceAt(etcd.address);
         Optional<List<ByteString>> gone = Optional.of(List.of(ByteString.copyFromUtf8("gone")));
-        assertThat(copying.deletionsAt(start).at(FeatureLevel.HIGHEST)).isEqualTo(gone);
+        assertThat(copying.deletionsAt(start).keys()).isEqualTo(gone);
 
         // More than the memory of the source and the buffers of etcd hold, as during a long copy.
         MirrorHistoriesIT.fill(port, "many/", 10_000, 0);
@@ -244,7 +244,7 @@ final class EtcdSourceIT {
         assertThat(etcd.metric(SNAPSHOTS)).isZero();
 
         EtcdSource resuming = sourceAt(etcd.address);
-        assertThat(resuming.deletionsAt(start).at(FeatureLevel.HIGHEST)).isEqualTo(gone);
+        assertThat(resuming.deletionsAt(start).keys()).isEqualTo(gone);
         long next = port.put("after", "the snapshot");
         assertThat(revisions(resuming, start, next))
                 .startsWith(watched.toArray(Revision[]::new))

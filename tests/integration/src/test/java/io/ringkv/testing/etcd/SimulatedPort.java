@@ -101,7 +101,7 @@ final class SimulatedPort implements AutoCloseable {
         var server = new EtcdConnection.Server(
                 cluster.server(cluster.runningServers().get(0)).access(),
                 new PasswordHashes(
-                        cluster.server(cluster.runningServers().get(0)).access(), () -> FeatureLevel.HIGHEST),
+                        cluster.server(cluster.runningServers().get(0)).access()),
                 new TokensInUse(),
                 InstantSource.system(),
                 memory,

@@ -86,10 +86,6 @@ public final class Access {
         secondCaller.accept(call);
     }
 
-    /** Whether the cluster has snapshots for readers. */
-    public boolean hasSnapshots() {
-        return Feature.RANGES.isActive(blocking().shardMap().activeLevel());
-    }
 
     /** Reads keys one after the other from a snapshot of them. */
     public List<Optional<Bytes>> readSnapshot(List<Bytes> keys) {

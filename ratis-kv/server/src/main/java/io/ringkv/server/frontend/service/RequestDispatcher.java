@@ -239,7 +239,7 @@ final class RequestDispatcher {
         return turns.start(
                 exchange,
                 body,
-                new WriteRequest(exchange, operation, body, batchers.of(replica), meta.level(), leases, context)
+                new WriteRequest(exchange, operation, body, batchers.of(replica), leases, context)
                         ::start);
     }
 

@@ -44,27 +44,21 @@ public final class WriteRequest {
     static final Refusal STILL_LOCKED =
             Refusal.of(ErrorCode.LOCKED, "Other requests have a key of this one, or are ahead of it in the queue");
 
-    /** Feature level 2 has no REJECT, but it answers a TXN with a part and without an id with TXN_CONFLICT. */
-    private static final TxnOp CONFLICT_AT_LEVEL_2 =
-            TxnOp.newBuilder().addParts(TxnPart.getDefaultInstance()).build();
 
     private final Exchange exchange;
     private final WriteOperation operation;
     private final OperationBody body;
     private final ShardBatcher batcher;
-    private final int level;
     private final FrontendContext context;
     private final Claims claims;
     private final KeyLockQueue locks;
     private final LeaseCheck leases;
 
-    /** @param level the shard's feature level */
     public WriteRequest(
             Exchange exchange,
             WriteOperation operation,
             OperationBody body,
             ShardBatcher batcher,
-            int level,
             LeaseCheck leases,
             FrontendContext context) {
         this.leases = leases;
@@ -72,7 +66,6 @@ public final class WriteRequest {
         this.operation = operation;
         this.body = body;
         this.batcher = batcher;
-        this.level = level;
         this.context = context;
         this.claims = context.locks().claimsOf(batcher.replica());
         this.locks = claims.queue();
@@ -89,7 +82,7 @@ public final class WriteRequest {
 
     private void checkLeases(Runnable ifValid, Runnable ifRefused) {
         MessageBody parsed = body.parsed();
-        CompletableFuture<ErrorCode> checked = parsed == null || !Opcode.REJECT.isActive(level)
+        CompletableFuture<ErrorCode> checked = parsed == null 
                 ? null
                 : leases.start(parsed, batcher.replica().reader());
         if (checked == null) {
@@ -170,9 +163,7 @@ public final class WriteRequest {
                     ByteString.copyFrom(operation.frame(), operation.bodyOffset(), operation.bodyLength()));
         }
         batcher.offer(new Proposal(
-                !Opcode.REJECT.isActive(level)
-                        ? operation.replacedBy(Opcode.TXN, CONFLICT_AT_LEVEL_2.toByteArray())
-                        : operation.replacedBy(Opcode.REJECT, rejection.build().toByteArray()),
+                 operation.replacedBy(Opcode.REJECT, rejection.build().toByteArray()),
                 () -> {}));
     }
 

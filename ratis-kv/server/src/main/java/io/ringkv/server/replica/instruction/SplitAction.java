@@ -40,10 +40,6 @@ public final class SplitAction implements InstructionAction {
         if (leader == null) {
             return SKIPPED;
         }
-        if (!Opcode.SPLIT_BEGIN.isActive(leader.meta().level())) {
-            throw new RefusedException(
-                    "the shard is at feature level " + leader.meta().level());
-        }
         leaders.accept(order);
         CompletableFuture<OperationOutcome> outcome;
         if (order.message().hasEndSplit()) {
