@@ -129,10 +129,6 @@ final class CallForwarder {
         Metadata sent = new Metadata();
         sent.merge(received, Set.of(AuthHeaders.AUTHORIZATION));
         peer.forwardIn(sent);
-        if (!peer.member()) {
-            // Makes release 0.2 ignore the certificate of this process.
-            sent.put(AuthHeaders.ON_BEHALF_OF, OnBehalfOf.getDefaultInstance());
-        }
         return sent;
     }
 

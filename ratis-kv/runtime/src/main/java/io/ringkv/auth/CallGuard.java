@@ -53,7 +53,7 @@ final class CallGuard implements ServerInterceptor {
         PeerIdentity direct = PeerIdentity.of(call);
         PeerIdentity origin = direct.originOf(headers);
         try {
-            // The header of a forwarded call is only for releases that do not know its origin.
+            // A node of release 0.7 adds an empty header to the calls that it forwards.
             forwarded = origin.equals(direct) ? headers.get(AuthHeaders.ON_BEHALF_OF) : null;
         } catch (IllegalArgumentException e) {
             return refuse(call, new RingKvException(ErrorCode.MALFORMED_FRAME, "A header of the call is malformed"));

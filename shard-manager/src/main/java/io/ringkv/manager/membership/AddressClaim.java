@@ -43,25 +43,14 @@ final class AddressClaim {
      * that the other managers do not use.
      *
      * @param isAccepted it has not moved, or its new addresses were confirmed
-     * @param managers all managers, at their current addresses
      */
     static @Nullable RingKvException refusal(
-            ManagerRecord self, boolean isAccepted, List<ManagerRecord> managers, List<Answer> answers) {
+            ManagerRecord self, boolean isAccepted,  List<Answer> answers) {
         for (Answer answer : answers) {
             ManagerRecord there = answer.manager();
             boolean isTwin = there != null && there.id().equals(self.id()) && !isSamePlace(there, self);
             if (there != null && isTwin && (!isAccepted || isConfirmed(there, answers))) {
                 return FormerAddress.stillInUse("Manager " + self.label(), there.clientAddress());
-            }
-            boolean isManager = managers.stream()
-                    .anyMatch(manager -> !manager.id().equals(self.id())
-                            && manager.clientAddress().equals(answer.address().toString()));
-            if (!isAccepted && isManager && answer.isOlderRelease()) {
-                return RingKvException.builder(ErrorCode.ADDRESS_CHANGED)
-                        .sentence("Manager " + self.label() + " cannot move to " + self.clientAddress())
-                        .reason("The manager at " + answer.address() + " runs an older release, which would not follow")
-                        .advice("Restore the old address, and move this manager after the upgrade")
-                        .build();
             }
         }
         return null;

@@ -194,7 +194,7 @@ public final class AddressController implements ManagerDiscovery.Owner {
             return;
         }
         ManagerRecord self = manager();
-        RingKvException refusal = AddressClaim.refusal(self, isAccepted, book.all(), answers);
+        RingKvException refusal = AddressClaim.refusal(self, isAccepted, answers);
         if (refusal != null) {
             parts.refused().accept(refusal);
             return;

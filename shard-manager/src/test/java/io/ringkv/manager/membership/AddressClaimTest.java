@@ -14,11 +14,10 @@ class AddressClaimTest {
     private static final ManagerRecord SELF = manager(1, "new");
     private static final ManagerRecord TWIN = manager(1, "old");
     private static final ManagerRecord OTHER = manager(2, "other");
-    private static final List<ManagerRecord> MANAGERS = List.of(TWIN, OTHER);
 
     @Test
     void onlyAnotherManagerConfirmsAnAddress() {
-        Answer server = new Answer(new HostPort("server", 1), null, List.of(SELF), 0, false);
+        Answer server = new Answer(new HostPort("server", 1), null, List.of(SELF), 0);
 
         assertThat(AddressClaim.isConfirmed(SELF, List.of(from(SELF, SELF), server, from(OTHER, TWIN))))
                 .isFalse();
@@ -30,28 +29,19 @@ class AddressClaimTest {
         List<Answer> usesSelf = List.of(from(TWIN, TWIN), from(OTHER, SELF));
         List<Answer> usesTwin = List.of(from(TWIN, TWIN), from(OTHER, TWIN));
 
-        assertThat(AddressClaim.refusal(SELF, true, MANAGERS, usesSelf)).isNull();
-        assertThat(AddressClaim.refusal(SELF, false, MANAGERS, usesSelf)).hasMessageContaining("running at old:1");
-        assertThat(AddressClaim.refusal(SELF, true, MANAGERS, usesTwin)).hasMessageContaining("running at old:1");
-        assertThat(AddressClaim.refusal(SELF, false, MANAGERS, List.of(from(SELF, TWIN), from(OTHER, TWIN))))
+        assertThat(AddressClaim.refusal(SELF, true, usesSelf)).isNull();
+        assertThat(AddressClaim.refusal(SELF, false, usesSelf)).hasMessageContaining("running at old:1");
+        assertThat(AddressClaim.refusal(SELF, true, usesTwin)).hasMessageContaining("running at old:1");
+        assertThat(AddressClaim.refusal(SELF, false, List.of(from(SELF, TWIN), from(OTHER, TWIN))))
                 .isNull();
     }
 
-    @Test
-    void aManagerOfAnOlderReleasePreventsAMoveButAServerDoesNot() {
-        List<Answer> manager = List.of(new Answer(new HostPort("other", 1), null, List.of(), 0, true));
-        List<Answer> server = List.of(new Answer(new HostPort("server", 1), null, List.of(), 0, true));
-
-        assertThat(AddressClaim.refusal(SELF, false, MANAGERS, manager)).hasMessageContaining("older release");
-        assertThat(AddressClaim.refusal(SELF, true, MANAGERS, manager)).isNull();
-        assertThat(AddressClaim.refusal(SELF, false, MANAGERS, server)).isNull();
-    }
 
     @Test
     void onlyAMapOfALaterRecoveryEndsAMembership() {
         long floor = Generations.floorAbove(0);
-        Answer before = new Answer(new HostPort("before", 1), null, List.of(), floor - 1, false);
-        Answer after = new Answer(new HostPort("after", 1), null, List.of(), floor + 7, false);
+        Answer before = new Answer(new HostPort("before", 1), null, List.of(), floor - 1);
+        Answer after = new Answer(new HostPort("after", 1), null, List.of(), floor + 7);
 
         assertThat(AddressClaim.ofLaterGroup(0, List.of(before))).isNull();
         assertThat(AddressClaim.ofLaterGroup(3, List.of(before, after))).isEqualTo(after);
@@ -59,7 +49,7 @@ class AddressClaimTest {
     }
 
     private static Answer from(ManagerRecord manager, ManagerRecord known) {
-        return new Answer(HostPort.parse(manager.clientAddress()), manager, List.of(known), 0, false);
+        return new Answer(HostPort.parse(manager.clientAddress()), manager, List.of(known), 0);
     }
 
     private static ManagerRecord manager(int id, String host) {

@@ -436,7 +436,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
     @Override
     public final void pause() {
         try {
-            long index = stagedSnapshot().forceIncoming(received -> checkReceived(received, appliedIndex() >= 0));
+            long index = stagedSnapshot().forceIncoming(this::checkSnapshot);
             logCache().installingSnapshot(index);
             LOG.info("event=snapshot-received group={} index={}", getGroupId(), index);
         } catch (IOException e) {

@@ -58,8 +58,6 @@ public abstract class RatisStateMachine extends BaseStateMachine {
      */
     public record FinishedSnapshot(Path file, LogPosition position, long sizeBytes) {}
 
-    /** Read in half a minute by a slow disk. */
-    private static final long CHECKED_BYTES_MAX = 4L << 30;
 
     private final OutgoingSnapshots outgoing = new OutgoingSnapshots(NanoClock.system());
     private volatile TermIndex delivered = TermIndex.INITIAL_VALUE;
@@ -124,18 +122,6 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         checkSnapshot(snapshot);
     }
 
-    /**
-     * Verifies a snapshot that was just received from a release before 0.4. If there is no state to lose, a very large
-     * copy is not verified first: that takes longer than a leader of the first release waits, and loading a copy
-     * detects damage too.
-     */
-    final void checkReceived(SnapshotDirectory.Snapshot snapshot, boolean hasState) throws IOException {
-        if (hasState
-                || SnapshotParts.exist(snapshot.file())
-                || SnapshotParts.totalBytes(snapshot.file()) <= CHECKED_BYTES_MAX) {
-            checkSnapshot(snapshot);
-        }
-    }
 
     /** Stops serving; {@link #loadState} or {@link #closeState} follows. A snapshot under way is given up. */
     protected abstract void pauseState();

@@ -20,7 +20,6 @@ import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.storage.GroupLog;
 import io.ringkv.raft.storage.RaftMetaFile;
-import io.ringkv.raft.transfer.LegacyIncomingSnapshots;
 import io.ringkv.raft.workaround.CachedSegments;
 import io.ringkv.raft.workaround.CommittedLog;
 import io.ringkv.raft.workaround.CommittedLogGuard;
@@ -135,7 +134,7 @@ public final class RaftNode implements AutoCloseable {
         this.rate = settings.newSnapshotRate();
         this.interceptor = new RaftRpcInterceptor(RaftIds.peer(id));
         RaftPort port =
-                new RaftPort(settings.tls(), new LegacyIncomingSnapshots(settings.storageDirectory()), interceptor);
+                new RaftPort(settings.tls(),  interceptor);
         this.replicator = new Replicator(settings.electionTimeoutMinMillis());
         this.addresses = new MemberAddresses(names);
         this.metrics = new RaftMetrics();

@@ -40,17 +40,17 @@ public final class RaftPort implements GrpcServices.Customizer {
             RaftServerProtocolServiceGrpc.getStartLeaderElectionMethod().getFullMethodName());
 
     private final RaftTls tls;
-    private final List<ServerInterceptor> interceptors;
+    private final ServerInterceptor interceptor;
 
-    /** @param interceptors see each served call; the last one first */
-    public RaftPort(RaftTls tls, ServerInterceptor... interceptors) {
+    /** @param interceptor sees each served call */
+    public RaftPort(RaftTls tls, ServerInterceptor interceptor) {
         this.tls = tls;
-        this.interceptors = List.of(interceptors);
+        this.interceptor = interceptor;
     }
 
     @Override
     public NettyServerBuilder customize(NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
-        interceptors.forEach(builder::intercept);
+        builder.intercept(interceptor);
         return new ConnectionLimits(ConnectionBudget.OF_PROCESS.perRaftPort(), CALLS_MAX)
                 .applyTo(builder, tls)
                 .intercept(RaftPort::refuseOthers)

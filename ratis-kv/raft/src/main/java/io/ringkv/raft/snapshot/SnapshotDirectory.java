@@ -245,18 +245,6 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return newest;
     }
 
-    /**
-     * Deletes what an interrupted transfer has written. A complete snapshot is left to {@link #recover}, because a
-     * failed installation may have removed the older ones. Any thread.
-     */
-    public void discardPartial(String requestId) throws IOException {
-        // The id comes from the network, so it is compared with the names and never made into a path.
-        for (Path path : list(incoming)) {
-            if (nameOf(path).equals(INCOMING_PREFIX + requestId) && !path.equals(staged) && !isComplete(path)) {
-                DurableFiles.deleteTree(path);
-            }
-        }
-    }
 
     /** Whether the directory of a transfer holds a snapshot that Ratis may have begun to install. */
     static boolean isComplete(Path transfer) throws IOException {

@@ -13,8 +13,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
 
 /**
- * Has a follower install a snapshot, with Ratis' {@code installSnapshot} call. The snapshot has been uploaded before,
- * unless {@link LegacySnapshotTransfer} sends its files in the call.
+ * Has a follower install an uploaded snapshot, with Ratis' {@code installSnapshot} call.
  *
  * <p>Invariant: every request carries a term in which this member led, and a configuration that it had in that term. To
  * the receiver, requests that outlast the leadership are delayed messages, which it rejects once it has seen a later
@@ -57,32 +56,17 @@ final class SnapshotInstall implements AutoCloseable {
                     .setDone(request == 2));
             awaitReplies(new TransferProgress(last.getIndex(), totalBytes, totalBytes));
         }
-        finish();
+        call.finish();
     }
 
-    void send(SnapshotChunkProto.Builder chunk) {
+    private void send(SnapshotChunkProto.Builder chunk) {
         call.send(template.toBuilder()
                 .setSnapshotChunk(chunk.setRequestIndex(sentChunks++).setTermIndex(last.toProto()))
                 .build());
     }
 
-    /** Waits until flow control allows another chunk. Returns false if the follower needs no more. */
-    boolean awaitReady(TransferProgress progress) throws IOException, StatusException, InterruptedException {
-        long startedNanos = System.nanoTime();
-        while (!isInstalled) {
-            link.checkWait(startedNanos, FollowerLink.STALL_TIMEOUT_MILLIS);
-            link.note(progress);
-            InstallSnapshotReplyProto reply = call.poll(FollowerLink.POLL_MILLIS, true);
-            if (reply != null) {
-                acknowledge(reply);
-            } else if (call.isReady()) {
-                return true;
-            }
-        }
-        return false;
-    }
 
-    void awaitReplies(TransferProgress progress) throws IOException, StatusException, InterruptedException {
+    private void awaitReplies(TransferProgress progress) throws IOException, StatusException, InterruptedException {
         while (!isInstalled && acknowledgedChunks < sentChunks) {
             acknowledge(link.await(call, FollowerLink.verificationMillis(progress.totalBytes()), () -> {
                 link.note(progress);
@@ -96,9 +80,6 @@ final class SnapshotInstall implements AutoCloseable {
         }
     }
 
-    void finish() {
-        call.finish();
-    }
 
     private void acknowledge(InstallSnapshotReplyProto reply) throws IOException {
         isInstalled = reply.getResult() == InstallSnapshotResult.ALREADY_INSTALLED;

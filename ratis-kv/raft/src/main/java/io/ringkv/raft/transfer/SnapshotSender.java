@@ -185,9 +185,6 @@ public final class SnapshotSender {
         while (true) {
             checkLeads();
             UploadReply staged = askForStaged();
-            if (staged == null) {
-                return sendToEarlierRelease();
-            }
             LogPosition position = new LogPosition(staged.getTerm(), staged.getIndex());
             if (staged.getState() == UploadReply.State.IDLE || !logContinuesFrom(position)) {
                 upload();
@@ -203,18 +200,12 @@ public final class SnapshotSender {
         }
     }
 
-    /** Returns null if the follower's release takes no uploads. */
-    private @Nullable UploadReply askForStaged() throws IOException, StatusException, InterruptedException {
+    private UploadReply askForStaged() throws IOException, StatusException, InterruptedException {
         try (RaftCall<UploadRequest, UploadReply> call = link.call(SnapshotReceiver.UPLOAD)) {
             call.send(UploadRequest.newBuilder().setOffer(link.newOffer()).build());
             UploadReply reply = link.await(call, FollowerLink.STALL_TIMEOUT_MILLIS, () -> {});
             call.finish();
             return reply;
-        } catch (StatusException e) {
-            if (e.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-                return null;
-            }
-            throw e;
         }
     }
 
@@ -249,15 +240,6 @@ public final class SnapshotSender {
         }
     }
 
-    private long sendToEarlierRelease() throws IOException, StatusException, InterruptedException {
-        try (PinnedSnapshot snapshot = awaitTurn();
-                SnapshotInstall install = new SnapshotInstall(link, snapshot.position())) {
-            LegacySnapshotTransfer.sendAndInstall(link, install, snapshot);
-            return snapshot.position().index();
-        } finally {
-            turns.end(this);
-        }
-    }
 
     /** Returns the snapshot that is the latest when the turn has come. */
     private PinnedSnapshot awaitTurn() throws IOException, InterruptedException {

@@ -72,14 +72,12 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
      * @param manager the manager that runs there; null if there is none
      * @param known the managers as the process there knows them
      * @param ringEpoch of the shard map there; 0 if there is none, or no answer
-     * @param isOlderRelease the process there does not have this service
      */
     public record Answer(
             HostPort address,
             @Nullable ManagerRecord manager,
             List<ManagerRecord> known,
-            long ringEpoch,
-            boolean isOlderRelease) {}
+            long ringEpoch) {}
 
     private final Owner owner;
     private final ManagerAddressBook book;
@@ -185,14 +183,8 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
                         reply.getKnownList().stream()
                                 .map(ShardMapMessages::fromMessage)
                                 .toList(),
-                        reply.getRingEpoch(),
-                        false))
-                .exceptionally(failure -> new Answer(
-                        address,
-                        null,
-                        List.of(),
-                        0,
-                        FailureStatus.toException(failure).code() == ErrorCode.OPERATION_UNSUPPORTED))
+                        reply.getRingEpoch()))
+                .exceptionally(_ -> new Answer(address, null, List.of(), 0))
                 .whenComplete((answer, never) -> {
                     channels.remove(channel);
                     channel.shutdownNow();

@@ -49,8 +49,8 @@ public interface AgentListener {
         return false;
     }
 
-    /** The leading manager has answered a heartbeat; with null if it was not asked, or is of a release before 0.6. */
-    default void onReadiness(@Nullable Readiness verdict) {}
+    /** The leading manager has answered a heartbeat that has asked whether this server is ready. */
+    default void onReadiness( Readiness verdict) {}
 
     /** An attempt to reach the leading manager has failed for this reason, or with null has succeeded. */
     default void waits(@Nullable RingKvException reason) {}

@@ -344,7 +344,9 @@ final class HeartbeatSender {
                     ? listener.onAccessDelta(reply.getAccessDelta())
                     : listener.onAccessRules(reply.getAccessRules()) && reply.hasAccessRules();
             reports.answered(reply);
-            listener.onReadiness(reply.hasReadiness() ? reply.getReadiness() : null);
+            if (reply.hasReadiness()) {
+listener.onReadiness(reply.getReadiness());
+}
             ringEpochHeard.accept(reply.getRingEpoch());
             for (Instruction instruction : reply.getInstructionsList()) {
                 host.obey(reply.getManagerTerm(), instruction);

@@ -26,7 +26,6 @@ final class ReadinessLatch {
     private final NanoClock clock;
     private volatile Deadline managerWait;
     private volatile @Nullable Readiness verdict;
-    private volatile boolean hasOlderManager;
 
     ReadinessLatch(ServerId self, Supplier<Optional<ShardMap>> maps, NanoClock clock) {
         this.self = self;
@@ -43,11 +42,9 @@ final class ReadinessLatch {
         managerWait = Deadline.afterMillis(clock, MANAGER_WAIT_MILLIS);
     }
 
-    /** @param answer null from a manager of a release before 0.6 */
-    void answered(@Nullable Readiness answer) {
+    void answered( Readiness answer) {
         if (asks()) {
             heardManager();
-            hasOlderManager = answer == null;
             verdict = answer;
         }
     }
@@ -55,7 +52,7 @@ final class ReadinessLatch {
     /** What is missing, as a sentence; empty if the server is ready. */
     String waitsFor() {
         Readiness latest = verdict;
-        boolean decidesAlone = hasOlderManager || managerWait.isExpired(clock);
+        boolean decidesAlone =  managerWait.isExpired(clock);
         // Only a server that has some replicas may outlive a refusal.
         Optional<ShardMap> map = maps.get().filter(known -> latest == null || hasAReplica(known));
         if (decidesAlone && map.filter(this::lacksNoReplicaOfMine).isPresent()) {

@@ -1,5 +1,6 @@
 package io.ringkv.server.raft;
 
+import java.util.function.LongConsumer;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.shardlog.EntryFormatException;
@@ -29,18 +30,17 @@ final class CheckpointAgreement {
     private static final int ENTRY_BYTES_MAX = LogFormat.HEADER_BYTES + 32;
 
     private final NanoClock clock;
-    private final LongFunction<CompletableFuture<Boolean>> requests;
+    private final LongConsumer requests;
     private volatile long lastIndex = -1;
 
-    /** Null unless this replica waits for a checkpoint. */
-    private @Nullable CompletableFuture<Boolean> request;
+    private boolean isWaiting;
 
     private long requestedNanos;
     private long waitsAtIndex;
     private long neededSinceNanos;
 
     /** @param requests see {@link RepairPeers#requestCheckpoint} */
-    CheckpointAgreement(NanoClock clock, LongFunction<CompletableFuture<Boolean>> requests) {
+    CheckpointAgreement(NanoClock clock, LongConsumer requests) {
         this.clock = clock;
         this.requests = requests;
     }
@@ -65,7 +65,7 @@ final class CheckpointAgreement {
     /** Notes that the state is at a checkpoint. */
     void reached(long index) {
         lastIndex = index;
-        request = null;
+        isWaiting = false;
     }
 
     long lastIndex() {
@@ -78,18 +78,19 @@ final class CheckpointAgreement {
             return true;
         }
         long now = clock.nanos();
-        if (request == null || (appliedIndex == waitsAtIndex && !isUrgent)) {
+        if (!isWaiting || (appliedIndex == waitsAtIndex && !isUrgent)) {
             waitsAtIndex = appliedIndex;
             neededSinceNanos = now;
         }
-        if (request == null || (request.getNow(true) && now - requestedNanos >= REPEAT_NANOS)) {
-            request = requests.apply(appliedIndex);
+        if (!isWaiting || now - requestedNanos >= REPEAT_NANOS) {
+            requests.accept(appliedIndex);
+isWaiting = true;
             requestedNanos = now;
         }
-        if (request.getNow(true) && now - neededSinceNanos < WAIT_NANOS) {
+        if ( now - neededSinceNanos < WAIT_NANOS) {
             return false;
         }
-        request = null;
+        isWaiting = false;
         return true;
     }
 }

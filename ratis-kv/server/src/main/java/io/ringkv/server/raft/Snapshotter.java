@@ -49,7 +49,7 @@ final class Snapshotter implements SnapshotRules {
         int voters();
 
         /** See {@link RepairPeers#requestCheckpoint}. */
-        CompletableFuture<Boolean> requestCheckpoint(long afterIndex);
+        void requestCheckpoint(long afterIndex);
 
         /** See {@link RepairPeers#haveSnapshot}. */
         CompletableFuture<Boolean> peersHaveSnapshot(long index);

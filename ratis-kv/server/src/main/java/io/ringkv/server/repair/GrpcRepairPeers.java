@@ -64,9 +64,8 @@ public final class GrpcRepairPeers implements RepairPeers {
                                 peer,
                                 question.toBuilder().setCopy(number).build(),
                                 number < reply.getIndexesCount() ? reply.getIndexes(number) : -1)));
-            } catch (StatusRuntimeException e) {
-                // A server of release 0.3 cannot tell whether it leads. That release always rebuilds a damaged replica.
-                hasLeader |= e.getStatus().getCode() == Status.Code.UNIMPLEMENTED;
+            } catch (StatusRuntimeException unanswered) {
+// The repair uses the copies of the other peers.
             }
         }
         copies.sort(Comparator.comparingInt(copy -> copy.request.getCopy()));
@@ -112,23 +111,22 @@ public final class GrpcRepairPeers implements RepairPeers {
         return RepairGrpc.newStub(channels.to(peer)).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    @Override
-    public CompletableFuture<Boolean> requestCheckpoint(ServerId leader, long afterIndex) {
-        ShardMap map = maps.current().orElse(null);
-        ServerRecord server = map == null ? null : map.server(leader);
-        if (map == null || server == null) {
-            return CompletableFuture.completedFuture(true);
-        }
-        CheckpointRequest request = CheckpointRequest.newBuilder()
-                .setClusterId(IdMessages.toBytes(map.cluster()))
-                .setGroupId(IdMessages.toBytes(group))
-                .setAfterIndex(afterIndex)
-                .build();
-        return CompletableFuture.completedFuture(server.peerAddress())
-                .thenCompose(address -> Unary.call(stub(HostPort.parse(address))::requestCheckpoint, request))
-                .handle((reply, failure) ->
-                        failure == null || Status.fromThrowable(failure).getCode() != Status.Code.UNIMPLEMENTED);
-    }
+@Override
+public void requestCheckpoint(ServerId leader, long afterIndex) {
+ShardMap map = maps.current().orElse(null);
+ServerRecord server = map == null ? null : map.server(leader);
+if (map == null || server == null) {
+return;
+}
+CheckpointRequest request = CheckpointRequest.newBuilder()
+.setClusterId(IdMessages.toBytes(map.cluster()))
+.setGroupId(IdMessages.toBytes(group))
+.setAfterIndex(afterIndex)
+.build();
+// The future takes any failure to open the channel, so that none reaches the state machine.
+var unused = CompletableFuture.completedFuture(server.peerAddress())
+.thenCompose(address -> Unary.call(stub(HostPort.parse(address))::requestCheckpoint, request));
+}
 
     /** After a forced recovery the map no longer has the group. Any server may then have its files. */
     private List<HostPort> peersIn(ShardMap map) {

@@ -139,10 +139,7 @@ public final class RepairService extends RepairGrpc.RepairImplBase implements Au
         return reply.build();
     }
 
-    /**
-     * Bytes of a snapshot's main file. A peer asks for one to learn whether the snapshot exists, and release 0.5
-     * repairs its copies with them.
-     */
+    /** Bytes of a snapshot's main file. A peer asks for one to learn whether the snapshot exists. */
     private ByteString readSnapshot(GroupId group, ReadRecordsRequest.SnapshotRange range) throws IOException {
         for (var snapshot : new ReadOnlyGroup(paths.raft().resolve(group.toString())).snapshots()) {
             if (snapshot.position().index() == range.getIndex() && range.getOffset() >= 0 && range.getLength() >= 0) {
@@ -172,10 +169,8 @@ public final class RepairService extends RepairGrpc.RepairImplBase implements Au
                     .toList()));
         } else {
             RecordPage page = copy.read(range);
-            // Release 0.4 knows no holes.
-            int holesMax = caller.server() == 0 ? 0 : HOLES_MAX;
-            page = page.holes().size() > holesMax
-                    ? page.below(page.holes().get(holesMax).from())
+            page = page.holes().size() > HOLES_MAX
+                    ? page.below(page.holes().get(HOLES_MAX).from())
                     : page;
             if (KeyRange.isBelow(range.from(), page.end())) {
                 add(page, reply);

@@ -386,13 +386,13 @@ public final class ReplicaOpener {
         }
 
         @Override
-        public CompletableFuture<Boolean> requestCheckpoint(long afterIndex) {
+        public void requestCheckpoint(long afterIndex) {
             ServerId leader = replica.division().leaderHint();
             if (leader != null && !leader.equals(config.self())) {
-                return peersOf(replica.group()).requestCheckpoint(leader, afterIndex);
-            }
-            replica.proposeCheckpoint(config.self(), afterIndex);
-            return CompletableFuture.completedFuture(true);
+                peersOf(replica.group()).requestCheckpoint(leader, afterIndex);
+} else {
+replica.proposeCheckpoint(config.self(), afterIndex);
+}
         }
 
         @Override

@@ -66,8 +66,6 @@ final class LeaseUpkeep {
         LeasePosition position;
 
         boolean isReading;
-        /** Whether its leader is of release 0.2, which keeps no list of ended leases. */
-        boolean needsPolling;
     }
 
     LeaseUpkeep(Supplier<ShardCalls> calls, ShardMapSource maps, ExpiryUpkeep expiry, Executor thread) {
@@ -101,9 +99,7 @@ final class LeaseUpkeep {
         List<byte[]> page = hasRoom ? sweep.nextPage(shard) : List.of();
         page.forEach(entry -> lookUpLater(ExpiryIndex.leaseOf(entry), map));
         List.copyOf(owners.entrySet()).forEach(owner -> read(owner.getKey(), owner.getValue(), onEnded));
-        boolean hurries =
-                page.size() == Limits.MAX_GET_KEYS && owners.values().stream().noneMatch(owner -> owner.needsPolling);
-        return hurries ? CompletableFuture.completedFuture(NextRun.AT_ONCE) : NextRun.nothingDue();
+        return page.size() == Limits.MAX_GET_KEYS ? CompletableFuture.completedFuture(NextRun.AT_ONCE) : NextRun.nothingDue();
     }
 
     private void lookUpLater(ByteString lease, ShardMap map) {
@@ -137,7 +133,7 @@ final class LeaseUpkeep {
                         (result, failure) -> {
                             owner.isReading = false;
                             if (failure != null) {
-                                failed(owner, leases, failure);
+                                failed(owner, leases);
                                 return;
                             }
                             take(owner, leases, result);
@@ -154,20 +150,13 @@ final class LeaseUpkeep {
                 result.getLeasesList().stream().map(LeasesResult.Lease::getId).collect(Collectors.toSet());
         asked.stream().filter(lease -> !alive.contains(lease)).forEach(ended::add);
         ended.addAll(result.getEndedList());
-        owner.needsPolling = !result.hasPosition();
-        if (owner.needsPolling || (owner.position != null && !result.getEndedComplete())) {
+        if (owner.position != null && !result.getEndedComplete()) {
             sweep.request();
         }
-        owner.position = owner.needsPolling ? null : result.getPosition();
+        owner.position =  result.getPosition();
     }
 
-    private void failed(Owner owner, List<ByteString> asked, Throwable failure) {
-        if (Futures.cause(failure) instanceof RingKvException known
-                && known.code() == ErrorCode.OPERATION_UNSUPPORTED) {
-            // A server of release 0.2 has become the leader.
-            owner.position = null;
-            sweep.request();
-        }
+    private void failed(Owner owner, List<ByteString> asked) {
         // A split may have moved the leases.
         ShardMap map = Objects.requireNonNull(maps.shardMap());
         List<ByteString> pending =

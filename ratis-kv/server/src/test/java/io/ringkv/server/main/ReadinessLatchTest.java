@@ -51,10 +51,4 @@ final class ReadinessLatchTest {
         assertThat(latch.waitsFor()).contains("manager");
     }
 
-    @Test
-    void doesNotWaitForAManagerOfAnOlderRelease() {
-        latch.answered(null);
-
-        assertThat(latch.waitsFor()).isEmpty();
-    }
 }

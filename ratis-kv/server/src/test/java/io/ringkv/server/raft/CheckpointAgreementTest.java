@@ -13,16 +13,10 @@ class CheckpointAgreementTest {
     private long nanos;
     private final List<Long> requests = new ArrayList<>();
 
-    private CheckpointAgreement agreement(boolean leaderLogsCheckpoints) {
-        return new CheckpointAgreement(() -> nanos, index -> {
-            requests.add(index);
-            return CompletableFuture.completedFuture(leaderLogsCheckpoints);
-        });
-    }
+private final CheckpointAgreement agreement = new CheckpointAgreement(() -> nanos, requests::add);
 
     @Test
     void staysAtTheAgreedPositionUntilTheLogHasGrownForAWhile() {
-        CheckpointAgreement agreement = agreement(true);
         assertThat(agreement.mayStartAt(5, false)).isFalse();
         nanos += MINUTE;
         assertThat(agreement.mayStartAt(5, false)).isFalse();
@@ -34,18 +28,15 @@ class CheckpointAgreementTest {
 
     @Test
     void anUrgentSnapshotNeedsNoLeader() {
-        CheckpointAgreement agreement = agreement(true);
         assertThat(agreement.mayStartAt(5, true)).isFalse();
         nanos += MINUTE;
         assertThat(agreement.mayStartAt(5, true)).isTrue();
     }
 
     @Test
-    void waitsNeitherAtACheckpointNorForALeaderOfAnEarlierRelease() {
-        CheckpointAgreement agreement = agreement(true);
+    void doesNotWaitAtACheckpoint() {
         agreement.reached(5);
         assertThat(agreement.mayStartAt(5, false)).isTrue();
         assertThat(requests).isEmpty();
-        assertThat(agreement(false).mayStartAt(6, false)).isTrue();
     }
 }

@@ -336,9 +336,7 @@ class SnapshotterTest {
         }
 
         @Override
-        public CompletableFuture<Boolean> requestCheckpoint(long afterIndex) {
-            return CompletableFuture.completedFuture(false);
-        }
+        public void requestCheckpoint(long afterIndex) {}
 
         @Override
         public CompletableFuture<Boolean> peersHaveSnapshot(long at) {

@@ -1,5 +1,8 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.FeatureLevel;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static io.ringkv.server.replica.Hosts.await;
 import static io.ringkv.server.replica.Hosts.get;
 import static io.ringkv.server.replica.Hosts.group;
@@ -99,8 +102,11 @@ class RatisReplicaHostIT {
         assertThat(hosts.count(1, "ringkv_instruction_refused_total")).isZero();
     }
 
-    @Test
-    void bringsALaggingReplicaUpByASnapshot() throws IOException {
+    /** A snapshot is one file at levels 1 and 2, and a manifest with tables from level 3. */
+@ParameterizedTest
+@ValueSource(ints = {1, 3, FeatureLevel.HIGHEST})
+void bringsALaggingReplicaUpByASnapshot(int level) throws IOException {
+hosts.level = level;
         hosts.schedule = new SnapshotSchedule(20, 1 << 30, 3_600_000);
         hosts.startAll(3);
         ShardReplica leader = hosts.create(1, 1, 2, 3);

@@ -25,13 +25,9 @@ public interface RepairPeers {
     Offer ask() throws IOException;
 
     /**
-     * Asks the leader to log a checkpoint, unless its log has one after this index. Does not block.
-     *
-     * @return completes with false if the leader never logs any, and otherwise with true, even if the request is lost
+     * Asks the leader to log a checkpoint, unless its log has one after this index. Does not block, and the request may be lost.
      */
-    default CompletableFuture<Boolean> requestCheckpoint(ServerId leader, long afterIndex) {
-        return CompletableFuture.completedFuture(false);
-    }
+default void requestCheckpoint(ServerId leader, long afterIndex) {}
 
     /**
      * Whether all peers have a snapshot at a log index, so that none needs an earlier one. False if one does not
