@@ -151,7 +151,7 @@ public final class HttpApi {
             written = request.store().write(write.expecting(expectation), once);
         } else if (once == null) {
             written = request.store()
-                    .update(write, ReadOptions.defaults().withMetadataOnly(true), conditions::hold)
+                    .update(write, conditions::hold)
                     .thenApply(updated -> updated.written().orElseThrow(() -> conditions.failure(updated.before())));
         } else {
             throw Failures.invalid(

@@ -329,14 +329,12 @@ public final class Store {
     }
 
     /**
-     * Applies a write under a condition that a shard cannot evaluate. The result is linearizable.
-     *
-     * @param read whether the value is read
+     * Applies a write under a condition on the metadata of its key, which a shard cannot evaluate. The result is linearizable.
      */
-    public CompletableFuture<Updated> update(Write write, ReadOptions read, Predicate<Optional<KeyValue>> condition) {
+    public CompletableFuture<Updated> update(Write write, Predicate<Optional<KeyValue>> condition) {
         return login.client()
                 .transact(transaction -> transaction
-                        .getEntry(write.key(), !read.metadataOnly())
+                        .getEntry(write.key(), false)
                         .thenApply(before -> {
                             boolean holds = condition.test(before);
                             if (holds) {

@@ -62,11 +62,11 @@ record SetCommand(
                 !unit.isEmpty() && expiry == null);
     }
 
-    boolean appliesIf(boolean exists) {
+    private boolean appliesIf(boolean exists) {
         return exists ? !ifAbsent : !ifPresent;
     }
 
-    byte[] reply(Resp resp, boolean applied, Optional<Bytes> old) {
+    private byte[] reply(Resp resp, boolean applied, Optional<Bytes> old) {
         return returnsOld ? resp.value(old) : applied ? Resp.OK : resp.value(Optional.empty());
     }
 

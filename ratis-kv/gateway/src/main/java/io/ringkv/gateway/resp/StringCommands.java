@@ -37,7 +37,6 @@ final class StringCommands {
     /** A larger value is not kept for the rest of a run, because the memory limit does not count it. */
     private static final int SHARED_ENTRY_BYTES_MAX = 512;
 
-    private static final ReadOptions WITHOUT_VALUE = ReadOptions.defaults().withMetadataOnly(true);
 
     private final Store store;
     private final SharedCommits commits;
@@ -118,9 +117,7 @@ final class StringCommands {
     private GatewayCall set(SetCommand set, Resp resp) {
         Write write = set.write();
         List<Bytes> keys = List.of(write.key());
-        if (set.keepsTtl() || set.hasExpired()) {
-            return atomically(set.step(resp));
-        } else if (set.ifPresent() || set.returnsOld()) {
+        if (set.keepsTtl() || set.hasExpired() || set.ifPresent() || set.returnsOld()) {
             return atomically(set.step(resp));
         } else if (set.ifAbsent()) {
             return create(write, Resp.OK, resp.value(Optional.empty()));
