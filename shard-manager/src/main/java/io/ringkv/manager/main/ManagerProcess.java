@@ -40,7 +40,6 @@ import io.ringkv.manager.service.AccessDistribution;
 import io.ringkv.manager.service.AdminService;
 import io.ringkv.manager.service.ClusterService;
 import io.ringkv.manager.service.CoordinationService;
-import io.ringkv.manager.service.LegacyKeyspaceDeletions;
 import io.ringkv.manager.service.ManagerService;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
@@ -121,8 +120,6 @@ public final class ManagerProcess implements AutoCloseable {
     private final ManagerAddressBook book = new ManagerAddressBook();
     private final Gateway gateway;
 
-    /** For requests, which may arrive before the constructor has ended. */
-    private final CompletableFuture<Gateway> gatewayOpened = new CompletableFuture<>();
 
     private final ProcessRuntime<ManagerIdentity> runtime;
     private final boolean hasMoved;
@@ -197,7 +194,6 @@ public final class ManagerProcess implements AutoCloseable {
         membership.resume();
         serveClients.run();
         this.gateway = node == null ? openGateway() : node.host().gateway();
-        gatewayOpened.complete(gateway);
         if (node == null) {
             gateway.heldPorts().open();
         }
@@ -338,7 +334,6 @@ public final class ManagerProcess implements AutoCloseable {
                 control,
                 raft::state,
                 accessDeltas,
-                new LegacyKeyspaceDeletions(() -> gatewayOpened.thenApply(Gateway::client)),
                 wallClock);
         peer.serve(new CoordinationService(
                         control, members, new JoinPreparation(membership, addresses::write, worker), rules)

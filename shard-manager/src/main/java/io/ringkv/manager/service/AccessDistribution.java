@@ -49,7 +49,6 @@ public final class AccessDistribution {
     private final ManagerControl control;
     private final Supplier<ClusterState> state;
     private final AccessDeltas deltas;
-    private final LegacyKeyspaceDeletions legacyDeletions;
     private final InstantSource wallClock;
     private final Map<Long, Long> versionsByServer = new ConcurrentHashMap<>();
     private final Set<Waiter> waiting = ConcurrentHashMap.newKeySet();
@@ -61,9 +60,7 @@ public final class AccessDistribution {
             ManagerControl control,
             Supplier<ClusterState> state,
             AccessDeltas deltas,
-            LegacyKeyspaceDeletions legacyDeletions,
             InstantSource wallClock) {
-        this.legacyDeletions = legacyDeletions;
         this.wallClock = wallClock;
         this.deltas = deltas;
         this.control = control;
@@ -124,15 +121,20 @@ public final class AccessDistribution {
     /** Makes a change, and briefly waits for the servers, so that the caller's next request normally sees it. */
     CompletionStage<ChangeReply> change(ChangeRequest request, boolean isEncrypted) {
         AccessChange change = request.getChangeAccess();
-        // Only the leader hears the servers; any other manager is refused at once.
+        if (isOutdated(request)) {
+return CompletableFuture.failedFuture(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+.sentence("The client changes the users of keyspace " + change.getName() + " without recording the deletion of a keyspace of that name, so the users are unchanged")
+.advice("Upgrade the client, and try again")
+.build());
+}
+// Only the leader hears the servers; any other manager is refused at once.
         boolean waitsBefore = (change.getSetEnabled() || change.getSetProtected()) && !versionsByServer.isEmpty();
         Policy atArrival = state.get().access();
         // No server enforces a ticket.
         long afterMillis = change.hasSetTicket() ? 0 : AFTER_MILLIS;
         return awaitServers(waitsBefore ? BEFORE_MILLIS : 0)
                 .thenCompose(
-                        before -> legacyDeletions.changesOf(request, state.get().activeLevel()))
-                .thenCompose(changes -> inOrder(request, changes, atArrival))
+                        _ -> control.change(request, present -> command(change, atArrival, present)))
                 .thenApply(reply -> reply.toBuilder()
                         .setAccessVersion(state.get().access().version())
                         .build())
@@ -140,20 +142,20 @@ public final class AccessDistribution {
                         reply -> awaitServers(afterMillis).thenApply(after -> withNotices(reply, change, isEncrypted)));
     }
 
-    /** Completes with the reply to the last change. */
-    private CompletionStage<ChangeReply> inOrder(ChangeRequest request, List<AccessChange> changes, Policy atArrival) {
-        CompletionStage<ChangeReply> last = CompletableFuture.completedFuture(ChangeReply.getDefaultInstance());
-        for (AccessChange each : changes) {
-            last = last.thenCompose(earlier -> control.change(request, present -> command(each, atArrival, present)));
-        }
-        return last;
-    }
+/**
+ * Whether the request has a form of clients before release 0.7. They name no id when they delete a keyspace, and
+ * record no missed deletion before they set a root password, so a former owner's certificates would stay valid.
+ */
+private static boolean isOutdated(ChangeRequest request) {
+AccessChange change = request.getChangeAccess();
+return change.hasDeleteKeyspace() || (change.hasSetRoot() && !request.getHasEndedFormer());
+}
 
     private ChangeAccess command(AccessChange change, Policy atArrival, ClusterState present) {
         long floor = servers(present).mapToLong(this::versionOf).max().orElse(0);
         boolean hasSecret = !present.access().memberSecret().isEmpty();
         ChangeAccess command = new ChangeAccess(
-                dated(change, present), hasSecret ? ByteString.EMPTY : Secrets.random(Secrets.DIGEST_BYTES), floor);
+                dated(change), hasSecret ? ByteString.EMPTY : Secrets.random(Secrets.DIGEST_BYTES), floor);
         // An older manager would stop at this command even if it is refused.
         Refusal refusal = command.decide(present).refusal();
         if (refusal != null) {
@@ -175,12 +177,9 @@ public final class AccessDistribution {
         return command;
     }
 
-    /** Gives the deletion of a keyspace its time, and the id 0 if {@link LegacyKeyspaceDeletions} has found none. */
-    private AccessChange dated(AccessChange change, ClusterState present) {
+    /** Gives the deletion of a keyspace its time. */
+    private AccessChange dated(AccessChange change) {
         AccessChange.Builder dated = change.toBuilder();
-        if (change.hasDeleteKeyspace() && Feature.KEYSPACE_LIVES.isActive(present.activeLevel())) {
-            dated.setEndKeyspace(KeyspaceEnd.newBuilder().addIds(0));
-        }
         if (dated.hasEndKeyspace()) {
             dated.getEndKeyspaceBuilder().setWallMillis(wallClock.millis());
         }

@@ -116,8 +116,8 @@ final class AccessMatrixIT {
             DELETIONS USER DeletionsOp span { start: 'app/' }
             CHANGES READER ChangesOp prefix: true step { start: 'app/' end: 'app0' } through_revision: 1
             CHANGES ADMIN ChangesOp key: 'app/' prefix: true step { start: 'app/' } through_revision: 1
-            DELETE_RANGE WRITER DeleteRangeOp span { start: 'app/a' end: 'app/b' tokens { } }
-            DELETE_RANGE ADMIN DeleteRangeOp span { start: 'inbox/a' end: 'inbox/b' tokens { } }
+            DELETE_RANGE WRITER DeleteRangeOp span { start: 'app/a' end: 'app/b' tokens { } } deletion { id: 1 ranges { start: 'app/a' end: 'app/b' } }
+            DELETE_RANGE ADMIN DeleteRangeOp span { start: 'inbox/a' end: 'inbox/b' tokens { } } deletion { id: 1 ranges { start: 'inbox/a' end: 'inbox/b' } }
             CHANGES ADMIN ChangesOp key: 'app' prefix: true confirm: true range { }
             RETAIN USER RetainOp reader: 4294967296 release: true
             SET_EXPIRY WRITER SetExpiryOp key: 'app/none' ttl_millis: 5000

@@ -87,8 +87,7 @@ public final class KvService {
                 parts.batchers(),
                 reads,
                 new LeaseCheck(parts.client(), parts.readThreads().executor()),
-                new KeyspaceTurns(loops, context, parts.admission()),
-                new LegacyKeyspaceCreations(parts.client(), parts.shardMaps()));
+                new KeyspaceTurns(loops, context, parts.admission()));
     }
 
     /**

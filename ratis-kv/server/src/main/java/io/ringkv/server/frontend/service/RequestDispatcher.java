@@ -64,7 +64,6 @@ final class RequestDispatcher {
     private final DiskWatch disk;
     private final LeaseCheck leases;
     private final KeyspaceTurns turns;
-    private final LegacyKeyspaceCreations legacyCreations;
     private volatile ServingState state = ServingState.STARTING;
 
     /** Told of each request, after its memory has been charged and before it may begin to wait. */
@@ -76,9 +75,7 @@ final class RequestDispatcher {
             ShardBatchers batchers,
             ReadExecutor reads,
             LeaseCheck leases,
-            KeyspaceTurns turns,
-            LegacyKeyspaceCreations legacyCreations) {
-        this.legacyCreations = legacyCreations;
+            KeyspaceTurns turns) {
         this.turns = turns;
         this.context = context;
         this.host = host;
@@ -214,7 +211,7 @@ final class RequestDispatcher {
         try {
             refusal = logType == Opcode.GRANT ? checkLeaseShare(replica, rights) : checkClock(body.parsed(), replica);
             refusal = refusal == null ? checkSessions(exchange, logType, replica, rights) : refusal;
-            refusal = refusal == null ? legacyCreations.check(body.parsed(), replica) : refusal;
+            refusal = refusal == null ? OutdatedWrites.check(body.parsed()) : refusal;
         } catch (EngineClosedException e) {
             return ReadExecutor.notServing(replica);
         }

@@ -29,10 +29,11 @@ final class DeletionAudit {
             return;
         }
         BulkDelete deletion = body.deletion();
-        OnBehalfOf sender = exchange.request().onBehalfOf;
         if (deletion == null) {
-            recordWithoutId(exchange, caller, body, outcome);
-        } else if (body.message() instanceof DeleteRangeOp) {
+            return;
+}
+OnBehalfOf sender = exchange.request().onBehalfOf;
+if (body.message() instanceof DeleteRangeOp) {
             caller.auditDeletionStep(
                     sender,
                     deletion.getId(),
@@ -51,32 +52,11 @@ final class DeletionAudit {
         }
     }
 
-    /** Below feature level 6, and for earlier clients, each shard reports its own part. */
-    private static void recordWithoutId(
-            Exchange exchange, Caller caller, MessageBody body, @Nullable OperationOutcome outcome) {
-        OnBehalfOf sender = exchange.request().onBehalfOf;
-        BiConsumer<Span, OptionalLong> log = (range, keys) -> caller.auditDeletion(
-                sender,
-                range,
-                keys,
-                "in shard " + exchange.request().shard + (outcome == null ? "" : " at revision " + outcome.revision()),
-                resultOf(exchange, outcome));
-        if (body.message() instanceof DeleteRangeOp delete) {
-            log.accept(
-                    Span.of(delete.getSpan()),
-                    outcome == null ? OptionalLong.empty() : OptionalLong.of(outcome.number()));
-        }
-        for (SpanCheck scan : body.spans()) {
-            log.accept(Span.of(scan.getSpan()), OptionalLong.of(RangeDeletion.deletedKeys(scan, body.writes())));
-        }
-    }
 
     private static String resultOf(Exchange exchange, @Nullable OperationOutcome outcome) {
         if (outcome == null) {
             return ErrorCode.OUTCOME_UNKNOWN.name();
         }
-        return exchange.type() == OperationType.OPERATION_TYPE_PREPARE
-                ? "PREPARED"
-                : outcome.duplicate() ? "REPEATED" : "OK";
+        return outcome.duplicate() ? "REPEATED" : "OK";
     }
 }

@@ -54,9 +54,6 @@ public final class LeaderFields {
                     .setUser(user.isEmpty() && caller != null ? caller.origin(onBehalfOf) : user)
                     .build();
         }
-        if (deletion == null && message instanceof DeleteRangeOp delete) {
-            deletion = ofLegacyClient(exchange, delete, meta);
-        }
         if (deletion == null || deletion.getRangesCount() == 0) {
             return null;
         }
@@ -75,20 +72,4 @@ public final class LeaderFields {
                 : ((TxnOp) message).toBuilder().setDeletion(vouched).build();
     }
 
-    /** Each operation of a client of release 0.5 is a deletion of its own. Its retries get the same id. */
-    private static BulkDelete ofLegacyClient(Exchange exchange, DeleteRangeOp delete, ShardMeta meta) {
-        RequestHeader request = exchange.request();
-        long id = Hashing.murmur3_128()
-                .newHasher()
-                .putInt(meta.shard().value())
-                .putLong(request.session)
-                .putBytes(Objects.requireNonNullElse(request.clientId, new byte[0]))
-                .putLong(request.sequence)
-                .hash()
-                .asLong();
-        return BulkDelete.newBuilder()
-                .setId(id | 1)
-                .addRanges(Span.of(delete.getSpan()).toDeletionRange())
-                .build();
-    }
 }
