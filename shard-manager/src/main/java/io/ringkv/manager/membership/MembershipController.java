@@ -264,17 +264,19 @@ final class MembershipController {
     private void drive(ManagerRoster roster, ManagerChange change, GroupObservation seen) {
         RosterDriver.Soft soft =
                 new RosterDriver.Soft(nowMillis - followedSince, preparedNumber == change.number(), isAsking);
-        RosterAction act = driver.next(roster, seen, soft);
-        if (act instanceof RosterAction.Wait wait) {
-            waitsFor = wait.why();
-        } else if (act instanceof RosterAction.Tell tell) {
-            propose(new AdvanceManagerChange(change.number(), tell.phase(), withFailure(tell)));
-        } else if (act instanceof RosterAction.EndStaging) {
-            LOG.info("event=manager-staging-ended change={}", change.number());
-            ask(group.stepDown(), change);
-        } else if (nowMillis >= askNotBefore) {
-            carryOut(roster, change, act);
-        }
+        switch (driver.next(roster, seen, soft)) {
+case RosterAction.Wait wait -> waitsFor = wait.why();
+case RosterAction.Tell tell -> propose(new AdvanceManagerChange(change.number(), tell.phase(), withFailure(tell)));
+case RosterAction.EndStaging() -> {
+LOG.info("event=manager-staging-ended change={}", change.number());
+ask(group.stepDown(), change);
+}
+case RosterAction.Request request -> {
+if (nowMillis >= askNotBefore) {
+carryOut(roster, change, request);
+}
+}
+}
     }
 
     private String withFailure(RosterAction.Tell tell) {
@@ -283,25 +285,28 @@ final class MembershipController {
                 : tell.cause() + "; " + lastFailure;
     }
 
-    private void carryOut(ManagerRoster roster, ManagerChange change, RosterAction act) {
-        if (act instanceof RosterAction.Prepare prepare) {
-            prepare(change, prepare);
-        } else if (act instanceof RosterAction.Add add) {
+    private void carryOut(ManagerRoster roster, ManagerChange change, RosterAction.Request act) {
+        switch (act) {
+case RosterAction.Prepare prepare -> prepare(change, prepare);
+case RosterAction.Add add -> {
             LOG.info(
                     "event=manager-joins change={} manager={}",
                     change.number(),
                     add.manager().label());
             ask(group.addVoter(add.manager(), roster.memberIds()), change);
-        } else if (act instanceof RosterAction.Remove remove) {
+}
+case RosterAction.Remove remove -> {
             LOG.info(
                     "event=manager-leaves change={} manager={}",
                     change.number(),
                     change.manager().label());
             ask(group.removeVoter(remove.manager(), roster.memberIds()), change);
-        } else if (act instanceof RosterAction.Transfer transfer) {
+}
+case RosterAction.Transfer transfer -> {
             LOG.info("event=manager-hands-over change={} to={}", change.number(), transfer.to());
             ask(group.transferLeadership(transfer.to()), change);
-        }
+}
+}
     }
 
     private void prepare(ManagerChange change, RosterAction.Prepare act) {

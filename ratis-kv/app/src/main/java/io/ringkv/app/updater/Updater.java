@@ -35,10 +35,10 @@ final class Updater {
         } catch (IOException e) {
             step = new UpdateStep.Wait("Replacing no pod. " + e.getMessage());
         }
-        if (step instanceof UpdateStep.Wait wait) {
-            return new Progress(false, wait.reason());
-        } else if (step instanceof UpdateStep.Evict evict) {
-            NodePod pod = evict.pod();
+        return switch (step) {
+case UpdateStep.Done() -> new Progress(true, "All pods are up to date");
+case UpdateStep.Wait(String reason) -> new Progress(false, reason);
+case UpdateStep.Evict(NodePod pod) -> {
             // The uid keeps a late request from hitting the pod's successor.
             Map<String, Object> eviction = Map.of(
                     "apiVersion",
@@ -49,13 +49,13 @@ final class Updater {
                     Map.of("name", pod.name()),
                     "deleteOptions",
                     Map.of("preconditions", Map.of("uid", pod.uid())));
-            return replace(pod, "POST", "/eviction", eviction);
-        } else if (step instanceof UpdateStep.Delete delete) {
-            NodePod pod = delete.pod();
+            yield replace(pod, "POST", "/eviction", eviction);
+}
+case UpdateStep.Delete(NodePod pod) -> {
             Map<String, String> unchanged = Map.of("uid", pod.uid(), "resourceVersion", pod.version());
-            return replace(pod, "DELETE", "", Map.of("preconditions", unchanged));
-        }
-        return new Progress(true, "All pods are up to date");
+            yield replace(pod, "DELETE", "", Map.of("preconditions", unchanged));
+}
+};
     }
 
     private Progress replace(NodePod pod, String method, String subresource, Map<String, Object> body)

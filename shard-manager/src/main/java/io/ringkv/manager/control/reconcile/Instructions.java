@@ -110,33 +110,30 @@ public final class Instructions {
     /** What a server is told for an operation. */
     static Instruction of(ClusterState state, ManagedShard shard, long operation, OperationAction.Instruct act) {
         Instruction.Builder message = about(shard).setReplicaEpoch(act.epoch()).setOperation(operation);
-        ReplicaInstruction instruction = act.instruction();
-        if (instruction instanceof ReplicaInstruction.TransferLeader transfer) {
-            message.setTransferLeader(
+        switch (act.instruction()) {
+case ReplicaInstruction.TransferLeader transfer -> message.setTransferLeader(
                     TransferLeader.newBuilder().setTarget(transfer.target().value()));
-        } else if (instruction instanceof ReplicaInstruction.Fence) {
-            message.setFence(FenceShard.getDefaultInstance());
-        } else if (instruction instanceof ReplicaInstruction.Prepare prepare) {
-            message.setPrepare(PrepareReplica.newBuilder()
+case ReplicaInstruction.Fence() -> message.setFence(FenceShard.getDefaultInstance());
+case ReplicaInstruction.Prepare prepare -> message.setPrepare(PrepareReplica.newBuilder()
                     .setTermFloor(prepare.termFloor())
                     .setConfigurationIndex(prepare.configurationIndex())
                     .setRange(ShardMapMessages.toMessage(shard.record().range()))
                     .setRangeEpoch(shard.record().rangeEpoch())
                     .setLevel(shard.level()));
-        } else if (instruction instanceof ReplicaInstruction.AddVoter add) {
+case ReplicaInstruction.AddVoter add -> {
             AddVoter.Builder addition = AddVoter.newBuilder().setVoter(voter(state, add.voter()));
             add.expected().forEach(voter -> addition.addExpectedVoters(voter.value()));
             message.setAddVoter(addition);
-        } else if (instruction instanceof ReplicaInstruction.RemoveVoter remove) {
+}
+case ReplicaInstruction.RemoveVoter remove -> {
             RemoveVoter.Builder removal =
                     RemoveVoter.newBuilder().setVoter(remove.voter().value());
             remove.expected().forEach(voter -> removal.addExpectedVoters(voter.value()));
             message.setRemoveVoter(removal);
-        } else if (instruction instanceof ReplicaInstruction.BeginSplit begin) {
-            message.setSplit(SplitMessages.toMessage(begin.split()));
-        } else {
-            message.setEndStaging(EndStaging.getDefaultInstance());
-        }
+}
+case ReplicaInstruction.BeginSplit begin -> message.setSplit(SplitMessages.toMessage(begin.split()));
+case ReplicaInstruction.EndStaging() -> message.setEndStaging(EndStaging.getDefaultInstance());
+}
         return message.build();
     }
 

@@ -6,6 +6,10 @@ import io.ringkv.common.shardmap.ManagerRecord;
 /** The leader's next action in a membership change. */
 public sealed interface RosterAction {
 
+/** A call to another manager or to Raft, which the controller repeats only after a pause. */
+sealed interface Request extends RosterAction {}
+
+
     /**
      * Nothing.
      *
@@ -18,7 +22,7 @@ public sealed interface RosterAction {
      *
      * @param to whom
      */
-    record Transfer(ManagerId to) implements RosterAction {}
+    record Transfer(ManagerId to) implements Request {}
 
     /**
      * The new member makes its empty log.
@@ -27,21 +31,21 @@ public sealed interface RosterAction {
      * @param termFloor it obeys no leader below
      * @param number of the change
      */
-    record Prepare(ManagerRecord manager, long termFloor, long number) implements RosterAction {}
+    record Prepare(ManagerRecord manager, long termFloor, long number) implements Request {}
 
     /**
      * The group takes one more voter.
      *
      * @param manager who
      */
-    record Add(ManagerRecord manager) implements RosterAction {}
+    record Add(ManagerRecord manager) implements Request {}
 
     /**
      * The group goes on without a voter.
      *
      * @param manager who
      */
-    record Remove(ManagerId manager) implements RosterAction {}
+    record Remove(ManagerId manager) implements Request {}
 
     /** The leader steps down, which ends a change that is only staged. */
     record EndStaging() implements RosterAction {}

@@ -26,34 +26,24 @@ public final class ChangeRules {
 
     private ChangeRules() {}
 
-    /**
-     * Why the change is impossible, one sentence each with what would help; empty if it is possible as far as can be
-     * said without trying. A {@link Plan} tries.
-     */
-    public static List<String> refusals(PlacementView view, PlannedChange change) {
-        if (change instanceof PlannedChange.Join join) {
-            return join.servers().stream()
-                    .filter(server -> find(view, server.server()) != null)
-                    .map(server -> "Server " + server.label() + " already belongs to the cluster.")
-                    .toList();
-        }
-        if (change instanceof PlannedChange.Drain drain) {
-            return refusalsOfDrain(view, drain.server());
-        }
-        if (change instanceof PlannedChange.Remove remove) {
-            return refusalsOfRemove(view, remove);
-        }
-        if (change instanceof PlannedChange.Maintenance maintenance) {
-            return refusalOfUnknown(view, maintenance.server());
-        }
-        if (change instanceof PlannedChange.Rezone rezone) {
-            return refusalOfUnknown(view, rezone.server());
-        }
-        if (change instanceof PlannedChange.Replication replication) {
-            return refusalsOfReplication(view, replication.replicationFactor());
-        }
-        return List.of();
-    }
+/**
+ * Why the change is impossible, one sentence each with what would help; empty if it is possible as far as can be
+ * said without trying. A {@link Plan} tries.
+ */
+public static List<String> refusals(PlacementView view, PlannedChange change) {
+return switch (change) {
+case PlannedChange.Nothing() -> List.of();
+case PlannedChange.Join join -> join.servers().stream()
+.filter(server -> find(view, server.server()) != null)
+.map(server -> "Server " + server.label() + " already belongs to the cluster.")
+.toList();
+case PlannedChange.Drain drain -> refusalsOfDrain(view, drain.server());
+case PlannedChange.Remove remove -> refusalsOfRemove(view, remove);
+case PlannedChange.Maintenance maintenance -> refusalOfUnknown(view, maintenance.server());
+case PlannedChange.Rezone rezone -> refusalOfUnknown(view, rezone.server());
+case PlannedChange.Replication replication -> refusalsOfReplication(view, replication.replicationFactor());
+};
+}
 
     /** Warnings about the change, one sentence each. Only for a change that is not refused. */
     public static List<String> warnings(PlacementView view, PlannedChange change) {
@@ -89,28 +79,20 @@ public final class ChangeRules {
      * @throws IllegalArgumentException if the change is refused for what it names
      */
     public static PlacementView apply(PlacementView view, PlannedChange change) {
-        if (change instanceof PlannedChange.Join join) {
-            List<ServerView> servers = new ArrayList<>(view.servers());
-            servers.addAll(join.servers());
-            return view.withServers(servers);
-        }
-        if (change instanceof PlannedChange.Drain drain) {
-            return with(view, drain.server(), ChangeRules::drained);
-        }
-        if (change instanceof PlannedChange.Remove remove) {
-            return with(view, remove.server(), server -> server.withState(ServerState.REMOVED));
-        }
-        if (change instanceof PlannedChange.Maintenance maintenance) {
-            return with(view, maintenance.server(), server -> server.withMaintenance(maintenance.isOn()));
-        }
-        if (change instanceof PlannedChange.Rezone rezone) {
-            return with(view, rezone.server(), server -> server.withZone(rezone.zone()));
-        }
-        if (change instanceof PlannedChange.Replication replication) {
-            return view.withReplicationFactor(replication.replicationFactor());
-        }
-        return view;
-    }
+        return switch (change) {
+case PlannedChange.Nothing() -> view;
+case PlannedChange.Join join -> {
+List<ServerView> servers = new ArrayList<>(view.servers());
+servers.addAll(join.servers());
+yield view.withServers(servers);
+}
+case PlannedChange.Drain drain -> with(view, drain.server(), ChangeRules::drained);
+case PlannedChange.Remove remove -> with(view, remove.server(), server -> server.withState(ServerState.REMOVED));
+case PlannedChange.Maintenance maintenance -> with(view, maintenance.server(), server -> server.withMaintenance(maintenance.isOn()));
+case PlannedChange.Rezone rezone -> with(view, rezone.server(), server -> server.withZone(rezone.zone()));
+case PlannedChange.Replication replication -> view.withReplicationFactor(replication.replicationFactor());
+};
+}
 
     /** One that is DOWN stays so: it has nothing to hand over, and what it had is replaced from others. */
     private static ServerView drained(ServerView server) {

@@ -166,17 +166,16 @@ final class StoreRead {
             if (read.body().keyCount() == 1) {
                 checkLock(read, InternalKey.data(read.body().key(0)));
             }
-        } else if (parsed.message() instanceof VersionsOp versions) {
-            checkLock(read, InternalKey.data(versions.getKey()));
-        } else if (parsed.message() instanceof AwaitLockOp await) {
-            checkLock(read, InternalKey.data(await.getKey()));
-        } else if (parsed.message() instanceof ChangesOp changes && (changes.getFromNow() || changes.getConfirm())) {
-            KeyFilter.of(changes).forEach(filter -> checkEarlierLocks(read, filter.span()));
-        } else if (parsed.message() instanceof DeletionsOp deletions) {
-            checkEarlierLocks(read, Span.of(deletions.getSpan()));
-        } else if (parsed.message() instanceof CountOp count && !count.hasRevision()) {
-            checkEarlierLocks(read, Span.of(count.getSpan()));
-        }
+        return;
+}
+switch (parsed.message()) {
+case VersionsOp versions -> checkLock(read, InternalKey.data(versions.getKey()));
+case AwaitLockOp await -> checkLock(read, InternalKey.data(await.getKey()));
+case ChangesOp changes when changes.getFromNow() || changes.getConfirm() -> KeyFilter.of(changes).forEach(filter -> checkEarlierLocks(read, filter.span()));
+case DeletionsOp deletions -> checkEarlierLocks(read, Span.of(deletions.getSpan()));
+case CountOp count when !count.hasRevision() -> checkEarlierLocks(read, Span.of(count.getSpan()));
+default -> {}
+}
     }
 
     /** Ignores the parts that were prepared after the read began, so that a stream of transactions cannot starve it. */
@@ -221,45 +220,35 @@ final class StoreRead {
                 };
     }
 
-    private static Function<ShardView, QueryResult> queryOf(Message operation, ReadRequest read, DiskWatch disk) {
-        if (operation instanceof CountOp count) {
-            return view -> CountQueries.count(view, count);
-        }
-        if (operation instanceof ChangesOp changes && changes.getFromNow()) {
-            return view -> HistoryQueries.start(view, changes, read.replica().shardTimeMillis());
-        }
-        if (operation instanceof ChangesOp changes) {
-            return view -> HistoryQueries.changes(
-                    view,
-                    changes,
-                    read.watchedRevision,
-                    read.replica().wallClock().millis());
-        }
-        if (operation instanceof DeletionsOp deletions) {
-            return deletionsQuery(deletions, read, disk);
-        }
-        if (operation instanceof AwaitLockOp await) {
-            return lockQuery(await, read);
-        }
-        if (operation instanceof ScanAtOp scan && read.exchange().type() == OperationType.OPERATION_TYPE_SCAN_LOADED) {
-            return view -> HistoryQueries.scanAt(
-                    view,
-                    scan.toBuilder().setRevision(view.meta().revision()).build(),
-                    read.body().scan().range());
-        }
-        if (operation instanceof ScanAtOp scan) {
-            return view -> HistoryQueries.scanAt(view, scan, read.body().scan().range());
-        }
-        if (operation instanceof VersionsOp versions) {
-            return view -> HistoryQueries.versions(view, versions);
-        }
-        if (operation instanceof LeasesOp leases && leases.getAttachedKeys()) {
-            return view -> ExpiryQueries.attachedKeys(
-                    view, leases, key -> read.exchange().rights().mayRead(key, 0, key.length));
-        }
-        long now = read.replica().shardTimeMillis();
-        if (operation instanceof KeyspaceReadOp keyspace) {
-            KeyspaceActivity activity = read.replica().keyspaces();
+private static Function<ShardView, QueryResult> queryOf(Message operation, ReadRequest read, DiskWatch disk) {
+return switch (operation) {
+case CountOp count -> view -> CountQueries.count(view, count);
+case ChangesOp changes when changes.getFromNow() -> view -> HistoryQueries.start(view, changes, read.replica().shardTimeMillis());
+case ChangesOp changes -> view -> HistoryQueries.changes(view, changes, read.watchedRevision, read.replica().wallClock().millis());
+case DeletionsOp deletions -> deletionsQuery(deletions, read, disk);
+case AwaitLockOp await -> lockQuery(await, read);
+case ScanAtOp scan when read.exchange().type() == OperationType.OPERATION_TYPE_SCAN_LOADED -> view -> HistoryQueries.scanAt(view, scan.toBuilder().setRevision(view.meta().revision()).build(), read.body().scan().range());
+case ScanAtOp scan -> view -> HistoryQueries.scanAt(view, scan, read.body().scan().range());
+case VersionsOp versions -> view -> HistoryQueries.versions(view, versions);
+case LeasesOp leases -> leasesQuery(leases, read);
+case KeyspaceReadOp keyspace -> keyspaceQuery(keyspace, read);
+// The generated message types cannot be sealed.
+default -> throw new IllegalArgumentException("not a read: " + operation.getClass().getSimpleName());
+};
+}
+
+private static Function<ShardView, QueryResult> leasesQuery(LeasesOp leases, ReadRequest read) {
+if (leases.getAttachedKeys()) {
+return view -> ExpiryQueries.attachedKeys(view, leases, key -> read.exchange().rights().mayRead(key, 0, key.length));
+}
+long now = read.replica().shardTimeMillis();
+long term = read.replica().serving() ? read.replica().termIfRunning() : 0;
+return view -> ExpiryQueries.leases(view, leases, now, term, id -> Ownership.mayUse(read.exchange().rights(), id));
+}
+
+private static Function<ShardView, QueryResult> keyspaceQuery(KeyspaceReadOp keyspace, ReadRequest read) {
+long now = read.replica().shardTimeMillis();
+KeyspaceActivity activity = read.replica().keyspaces();
             if (keyspace.hasList() && keyspace.hasSince() && activity != null) {
                 return view -> revisions(view, keyspace, activity, read);
             }
@@ -279,15 +268,7 @@ final class StoreRead {
                                 : null;
                 return KeyspaceQueries.read(view, keyspace, now);
             };
-        }
-        long term = read.replica().serving() ? read.replica().termIfRunning() : 0;
-        return view -> ExpiryQueries.leases(
-                view,
-                (LeasesOp) operation,
-                now,
-                term,
-                id -> Ownership.mayUse(read.exchange().rights(), id));
-    }
+}
 
     private static QueryResult revisions(
             ShardView view, KeyspaceReadOp list, KeyspaceActivity activity, ReadRequest read) {
