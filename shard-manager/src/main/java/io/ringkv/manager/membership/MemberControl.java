@@ -1,5 +1,6 @@
 package io.ringkv.manager.membership;
 
+import java.util.concurrent.Executor;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ManagerId;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * Manages the membership of the manager group while this manager leads it, and handles requests from members and
  * standbys.
  *
- * <p>Threading: everything happens on the control thread, which is handed in. The public methods may be called by any
+ * <p>Threading: all state is confined to the control thread, which is handed in. The public methods may be called by any
  * thread, {@link #tick} by the control thread; they queue up for it, a bounded number of them.
  */
 public final class MemberControl {
@@ -51,6 +52,7 @@ public final class MemberControl {
 
     private static final int PENDING_MAX = 64;
     private static final long NANOS_PER_MILLI = 1_000_000;
+private static final Executor ADMIN_THREADS = task -> Thread.ofVirtual().name("manager-admin").start(task);
 
     private final ManagerId self;
     private final RosterLimits limits;
@@ -99,8 +101,8 @@ public final class MemberControl {
         this.wallClock = wallClock;
         this.clock = clock;
         this.thread = thread;
-        this.handler = new MembershipAdminHandler(new RosterRules(limits), log, group, calls, this::propose, thread);
-        this.heartbeatHandler = new ManagerHeartbeatHandler(log, this::propose);
+        this.handler = new MembershipAdminHandler(new RosterRules(limits), log, group, calls, this::propose, this::callAsLeader);
+this.heartbeatHandler = new ManagerHeartbeatHandler(log, this::propose);
         this.lastTickNanos = clock.nanos();
     }
 
@@ -175,13 +177,18 @@ public final class MemberControl {
 
     /** An operator changes the members; fails with NOT_MANAGER_LEADER if this manager does not lead. */
     public CompletionStage<ChangeReply> change(ChangeRequest request) {
-        return call(leading -> handler.change(request, requireLeading(leading)));
+        return CompletableFuture.supplyAsync(() -> handler.change(request), ADMIN_THREADS);
     }
 
     /** Plans such a change; fails likewise. */
     public CompletionStage<ClusterPlan> plan(PlanQuestion question) {
-        return call(leading -> handler.plan(question, requireLeading(leading)));
-    }
+        return CompletableFuture.supplyAsync(() -> handler.plan(question), ADMIN_THREADS);
+}
+
+/** Runs a step on the control thread, and blocks until it has its result. */
+private <T> T callAsLeader(Function<MembershipController, T> step) {
+return call(leading -> CompletableFuture.completedFuture(step.apply(requireLeading(leading)))).toCompletableFuture().join();
+}
 
     private MembershipController requireLeading(@Nullable MembershipController leading) {
         if (leading == null) {

@@ -1,5 +1,8 @@
 package io.ringkv.manager.membership;
 
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import static com.google.common.base.Preconditions.checkState;
 
 import io.ringkv.common.FeatureLevel;
@@ -39,8 +42,20 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Handles operators' requests to add or remove managers, and plans for them. Confined to the control thread. */
+/**
+ * Handles operators' requests to add or remove managers, and plans for them.
+ *
+ * <p>{@link #change} and {@link #plan} block, and each request has a virtual thread for that. The manager's state is
+ * confined to the control thread, so they read it only in steps that they pass to that thread. A step never waits, and
+ * it proposes a change together with the checks that allow it.
+ */
 final class MembershipAdminHandler {
+/** Runs steps on the control thread. */
+interface ControlThread {
+/** Waits for the step's result, and fails if this manager does not lead. */
+<T> T call(Function<MembershipController, T> step);
+}
+
     private static final String ADDITION = "ADD_MANAGER";
     private static final String REMOVAL = "REMOVE_MANAGER";
     private static final String WANTED = "requested by an operator";
@@ -50,7 +65,7 @@ final class MembershipAdminHandler {
     private final MemberGroup group;
     private final MemberCalls calls;
     private final RosterProposer proposer;
-    private final Executor thread;
+    private final ControlThread control;
 
     MembershipAdminHandler(
             RosterRules rules,
@@ -58,25 +73,43 @@ final class MembershipAdminHandler {
             MemberGroup group,
             MemberCalls calls,
             RosterProposer proposer,
-            Executor thread) {
+            ControlThread control) {
         this.rules = rules;
         this.log = log;
         this.group = group;
         this.calls = calls;
         this.proposer = proposer;
-        this.thread = thread;
+        this.control = control;
     }
 
-    /** Changes the members. */
-    CompletionStage<ChangeReply> change(ChangeRequest request, MembershipController controller) {
-        checkCluster(IdMessages.optionalClusterId(request.getClusterId()));
-        return request.hasAddManager()
-                ? candidate(request.getAddManager().getManager())
-                        .thenComposeAsync(found -> add(found, request.getExpectedRingEpoch(), controller), thread)
-                : remove(request.getRemoveManager().getManager(), request.getExpectedRingEpoch(), controller);
-    }
+/** Changes the members, and returns once the change is logged. */
+ChangeReply change(ChangeRequest request) {
+long epoch = request.getExpectedRingEpoch();
+if (!request.hasAddManager()) {
+return control.call(controller -> {
+checkCluster(request);
+return remove(request.getRemoveManager().getManager(), epoch, controller);
+}).await();
+}
+String name = request.getAddManager().getManager();
+ManagerRecord listed = control.call(_ -> {
+checkCluster(request);
+return lookUp(name);
+}).orElse(null);
+Candidate candidate = identify(name, listed);
+ManagerRecord manager = candidate.known() != null ? candidate.known() : register(candidate);
+ChangeReply reply = control.call(controller -> add(manager, candidate, epoch, controller)).await();
+return reply.toBuilder().setManager(manager.id().toString()).build();
+}
 
-    private void checkCluster(@Nullable ClusterId claimed) {
+/** The reply to a request that a step has accepted. */
+private interface PendingReply {
+/** Blocks until the outcome of the step's proposal is known, if it has made one. */
+ChangeReply await();
+}
+
+    private void checkCluster(ChangeRequest request) {
+ClusterId claimed = IdMessages.optionalClusterId(request.getClusterId());
         ClusterState state = log.state();
         if (!state.exists()) {
             throw ClusterIdCheck.noState();
@@ -105,25 +138,32 @@ final class MembershipAdminHandler {
         }
     }
 
-    private CompletionStage<Candidate> candidate(String name) {
-        ManagerRecord known = find(log.state().managers(), name);
-        if (known == null && !name.contains(":")) {
-            throw notFound(name);
-        }
-        HostPort address = HostPort.parse(known == null ? name : known.clientAddress());
-        return calls.identify(address)
-                // A port that speaks another protocol counts as a process that is not a manager.
-                .exceptionallyCompose(
-                        failure -> known == null && FailureStatus.isOtherProtocol(FailureStatus.toException(failure))
-                                ? CompletableFuture.completedFuture(ProcessIdentity.getDefaultInstance())
-                                : CompletableFuture.failedFuture(failure))
-                .handle((answer, failure) ->
-                        new Candidate(known != null ? known : byId(answer), failure == null ? answer : null));
-    }
+/** Returns nothing for an address that is not in the roster, and fails for any other unknown name. */
+private Optional<ManagerRecord> lookUp(String name) {
+ManagerRecord known = find(log.state().managers(), name);
+if (known == null && !name.contains(":")) {
+throw notFound(name);
+}
+return Optional.ofNullable(known);
+}
+
+/** Asks the process who it is. Blocks. */
+private Candidate identify(String name, @Nullable ManagerRecord listed) {
+HostPort address = HostPort.parse(listed == null ? name : listed.clientAddress());
+ProcessIdentity answer;
+try {
+answer = calls.identify(address).join();
+} catch (CompletionException e) {
+// A port that speaks another protocol counts as a process that is not a manager.
+boolean isOtherProcess = listed == null && FailureStatus.isOtherProtocol(FailureStatus.toException(e));
+return new Candidate(listed, isOtherProcess ? ProcessIdentity.getDefaultInstance() : null);
+}
+return listed != null ? new Candidate(listed, answer) : control.call(_ -> new Candidate(byId(answer), answer));
+}
 
     /** The member or standby that answered at an address other than the one in the roster. */
-    private @Nullable ManagerRecord byId(@Nullable ProcessIdentity answer) {
-        return answer == null || !answer.hasManager()
+    private @Nullable ManagerRecord byId(ProcessIdentity answer) {
+return !answer.hasManager()
                 ? null
                 : log.state()
                         .managers()
@@ -145,37 +185,24 @@ final class MembershipAdminHandler {
         return new RingKvException(ErrorCode.MANAGER_NOT_FOUND, "There is no manager " + name);
     }
 
-    private CompletionStage<ChangeReply> add(
-            Candidate candidate, long expectedRingEpoch, MembershipController controller) {
-        ManagerRecord known = candidate.known();
-        ManagerRoster roster = log.state().managers();
-        if (known != null && roster.member(known.id()) != null) {
-            return unchanged().thenApply(reply -> naming(known, reply));
-        }
-        if (candidate.answer() != null && candidate.answer().hasManager()) {
-            checkLevel(candidate.answer().getLevelHighest(), log.state());
-        }
-        if (known == null) {
-            return register(requireFree(candidate.answer()))
-                    .thenComposeAsync(
-                            registered ->
-                                    add(new Candidate(registered, candidate.answer()), expectedRingEpoch, controller),
-                            thread);
-        }
-        GroupObservation seen = requireObservation();
-        refuse(rules.againstAdding(roster, seen, known, candidate.isHeard()));
-        if (controller.staffing(log.state(), seen).leaving().contains(known.id())) {
-            refuse(List.of("The node of manager " + known.label() + " is drained or removed"));
-        }
-        controller.heard(known.id());
-        List<String> warnings = rules.warnings(roster, seen, known.id(), true);
-        return logged(new StartManagerChange(known.id(), true, true, WANTED), controller, expectedRingEpoch, warnings)
-                .thenApply(reply -> naming(known, reply));
-    }
+private PendingReply add(ManagerRecord manager, Candidate candidate, long expectedRingEpoch, MembershipController controller) {
+ManagerRoster roster = log.state().managers();
+if (roster.member(manager.id()) != null) {
+return unchanged();
+}
+if (candidate.answer() != null && candidate.answer().hasManager()) {
+checkLevel(candidate.answer().getLevelHighest(), log.state());
+}
+GroupObservation seen = requireObservation();
+refuse(rules.againstAdding(roster, seen, manager, candidate.isHeard()));
+if (controller.staffing(log.state(), seen).leaving().contains(manager.id())) {
+refuse(List.of("The node of manager " + manager.label() + " is drained or removed"));
+}
+controller.heard(manager.id());
+List<String> warnings = rules.warnings(roster, seen, manager.id(), true);
+return logged(new StartManagerChange(manager.id(), true, true, WANTED), controller, expectedRingEpoch, warnings);
+}
 
-    private static ChangeReply naming(ManagerRecord manager, ChangeReply reply) {
-        return reply.toBuilder().setManager(manager.id().toString()).build();
-    }
 
     /** Requires a manager that is in no roster and belongs to no cluster. */
     private static ProcessIdentity requireFree(@Nullable ProcessIdentity answer) {
@@ -195,19 +222,24 @@ final class MembershipAdminHandler {
         return answer;
     }
 
-    private CompletionStage<ManagerRecord> register(ProcessIdentity answer) {
-        ManagerId id = IdMessages.managerId(answer.getManager().getManagerId());
-        return proposer.propose(RegisterStandby.of(answer.getManager()), 0, 0).handle((applied, failure) -> {
-            ManagerRecord record = ProposalOutcome.requireChange(applied, failure)
-                    .state()
-                    .managers()
-                    .manager(id);
-            checkState(record != null, "manager %s was registered but is not in the roster", id);
-            return record;
-        });
-    }
+/** Makes a manager that is in no roster a standby. Blocks. */
+private ManagerRecord register(Candidate candidate) {
+ProcessIdentity answer = requireFree(candidate.answer());
+ManagerId id = IdMessages.managerId(answer.getManager().getManagerId());
+Applied applied = await(control.call(_ -> {
+checkLevel(answer.getLevelHighest(), log.state());
+return proposer.propose(RegisterStandby.of(answer.getManager()), 0, 0);
+}));
+ManagerRecord record = applied.state().managers().manager(id);
+checkState(record != null, "manager %s was registered but is not in the roster", id);
+return record;
+}
 
-    private CompletionStage<ChangeReply> remove(String name, long expectedRingEpoch, MembershipController controller) {
+private static Applied await(CompletionStage<Applied> proposal) {
+return proposal.handle(ProposalOutcome::requireChange).toCompletableFuture().join();
+}
+
+    private PendingReply remove(String name, long expectedRingEpoch, MembershipController controller) {
         ManagerRoster roster = log.state().managers();
         ManagerRecord known = find(roster, name);
         if (known == null) {
@@ -248,40 +280,39 @@ final class MembershipAdminHandler {
         }
     }
 
-    private CompletionStage<ChangeReply> unchanged() {
-        return CompletableFuture.completedFuture(
-                ChangeReply.newBuilder().setRingEpoch(log.state().ringEpoch()).build());
-    }
+private PendingReply unchanged() {
+ChangeReply reply = ChangeReply.newBuilder().setRingEpoch(log.state().ringEpoch()).build();
+return () -> reply;
+}
 
-    private CompletionStage<ChangeReply> logged(
-            ClusterCommand command, MembershipController controller, long expectedRingEpoch, List<String> notices) {
-        return proposer.propose(command, command.isLeadersDecision() ? controller.term() : 0, expectedRingEpoch)
-                .handle((applied, failure) -> {
-                    Applied change = ProposalOutcome.requireChange(applied, failure);
-                    return ChangeReply.newBuilder()
-                            .setChanged(!change.events().isEmpty())
-                            .setRingEpoch(change.state().ringEpoch())
-                            .addAllNotices(notices)
-                            .build();
-                });
-    }
+private PendingReply logged(ClusterCommand command, MembershipController controller, long expectedRingEpoch, List<String> notices) {
+CompletionStage<Applied> proposal = proposer.propose(command, command.isLeadersDecision() ? controller.term() : 0, expectedRingEpoch);
+return () -> {
+Applied change = await(proposal);
+return ChangeReply.newBuilder()
+.setChanged(!change.events().isEmpty())
+.setRingEpoch(change.state().ringEpoch())
+.addAllNotices(notices)
+.build();
+};
+}
 
-    /** Plans a membership change. */
-    CompletionStage<ClusterPlan> plan(PlanQuestion question, MembershipController controller) {
-        ManagerRoster roster = log.state().managers();
-        if (question.hasRemoveManager()) {
-            String name = question.getRemoveManager().getManager();
-            ManagerRecord known = find(roster, name);
-            if (known == null) {
-                throw notFound(name);
-            }
-            return CompletableFuture.completedFuture(planRemoval(roster, known));
-        }
-        return candidate(question.getAddManager().getManager())
-                .thenApplyAsync(candidate -> planAddition(candidate, controller), thread);
-    }
+/** Plans a membership change. */
+ClusterPlan plan(PlanQuestion question) {
+if (question.hasRemoveManager()) {
+return control.call(_ -> planRemoval(question.getRemoveManager().getManager()));
+}
+String name = question.getAddManager().getManager();
+Candidate candidate = identify(name, control.call(_ -> lookUp(name)).orElse(null));
+return control.call(controller -> planAddition(candidate, controller));
+}
 
-    private ClusterPlan planRemoval(ManagerRoster roster, ManagerRecord known) {
+    private ClusterPlan planRemoval(String name) {
+ManagerRoster roster = log.state().managers();
+ManagerRecord known = find(roster, name);
+if (known == null) {
+throw notFound(name);
+}
         ClusterPlan.Builder plan =
                 ClusterPlan.newBuilder().setRingEpoch(log.state().ringEpoch());
         if (roster.member(known.id()) == null) {
