@@ -178,8 +178,8 @@ public abstract class ProcessCommand extends RingKvTask {
         CommandLine.ParseResult parsed = spec().commandLine().getParseResult();
         for (Setting<?> setting : settings().all()) {
             if (parsed.hasMatchedOption(setting.flagName())) {
-flags.put(setting.key(), parsed.matchedOptionValue(setting.flagName(), ""));
-}
+                flags.put(setting.key(), parsed.matchedOptionValue(setting.flagName(), ""));
+            }
         }
         ConfigLoader loader = new ConfigLoader(settings(), console::warn).flags(flags);
         // The image sets default-listen-host for all processes, but only a node has it.

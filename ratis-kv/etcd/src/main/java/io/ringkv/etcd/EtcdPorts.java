@@ -12,8 +12,6 @@ import io.ringkv.auth.MemberClient;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.Feature;
-import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
@@ -269,18 +267,14 @@ public final class EtcdPorts implements AutoCloseable {
         }
 
         /**
-         * Creates the default keyspace once the cluster has shards. The first request would do so too, but commands such
-         * as {@code keyspace list} should find it before that.
+         * Creates the default keyspace once the cluster has shards. The first request would do so too, but commands
+         * such as {@code keyspace list} should find it before that.
          */
         private void createDefault() {
             Runnable retry = () -> {
                 var unused = loop.next().schedule(this::createDefault, 1, TimeUnit.SECONDS);
             };
-            if (gateway.owner()
-                    .maps()
-                    .current()
-                    .filter(ShardMap::isComplete)
-                    .isEmpty()) {
+            if (gateway.owner().maps().current().filter(ShardMap::isComplete).isEmpty()) {
                 retry.run();
                 return;
             }

@@ -21,7 +21,6 @@ import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.KvGrpc;
 import io.ringkv.rpc.LossesGrpc;
 import io.ringkv.rpc.MaintenanceGrpc;
-import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.support.AuthHeaders;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps one mirror equal to its source, in steps that any thread may run, one at a time.
  *
- * <p>Invariant: after a start, a failure, or any change of the source's identity, it
- * applies nothing until {@link MirrorStart} has found that the source continues the mirror.
+ * <p>Invariant: after a start, a failure, or any change of the source's identity, it applies nothing until
+ * {@link MirrorStart} has found that the source continues the mirror.
  */
 final class Follower {
     private static final long RETRY_MILLIS = 500;
@@ -45,10 +45,8 @@ final class Follower {
     /** @param failure null while it starts or follows */
     record Status(State state, @Nullable RingKvException failure) {}
 
-    /**
-     * What has been verified, and is applied.
-     */
-    private record Session( KeyspaceRecord keyspace, Head source, Replay replay, Upkeep upkeep) {}
+    /** What has been verified, and is applied. */
+    private record Session(KeyspaceRecord keyspace, Head source, Replay replay, Upkeep upkeep) {}
 
     private final MirrorSource source;
     private final MirrorTarget target;
@@ -155,8 +153,8 @@ final class Follower {
             if (current == null) {
                 resume(began);
             } else {
-advance(current, offered, offeredNanos);
-}
+                advance(current, offered, offeredNanos);
+            }
         } catch (RingKvException e) {
             fail(e);
         } catch (RuntimeException e) {

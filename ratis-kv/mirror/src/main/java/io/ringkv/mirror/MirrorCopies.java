@@ -1,7 +1,6 @@
 package io.ringkv.mirror;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.mirror.plan.Head;
@@ -54,7 +53,7 @@ public final class MirrorCopies {
                     users.get());
             KeyspaceRecord filled = target.describe();
             // Under other numbers, the revisions of the source cannot follow.
-            if (filled.getRevision() == head.revision() ) {
+            if (filled.getRevision() == head.revision()) {
                 catchUp(filled, 0);
             }
             return new Imported(target.copy.open(id, limits, 0), deleted.isEmpty());

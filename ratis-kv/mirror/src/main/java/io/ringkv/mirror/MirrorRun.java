@@ -2,7 +2,6 @@ package io.ringkv.mirror;
 
 import com.google.common.collect.Iterables;
 import com.google.common.math.IntMath;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.ListText;

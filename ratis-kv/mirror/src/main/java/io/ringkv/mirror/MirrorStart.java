@@ -1,7 +1,5 @@
 package io.ringkv.mirror;
 
-import io.ringkv.common.Feature;
-import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.mirror.plan.Evidence;

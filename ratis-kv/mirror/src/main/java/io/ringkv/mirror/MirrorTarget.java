@@ -4,7 +4,6 @@ import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceCalls;
-import io.ringkv.common.Feature;
 import io.ringkv.mirror.cluster.ClusterUsers;
 import io.ringkv.mirror.plan.Head;
 import io.ringkv.mirror.plan.Sides;
@@ -40,15 +39,13 @@ public final class MirrorTarget {
         return calls.name();
     }
 
-
-
     KeyspaceRecord describe() {
         return Waits.result(calls.describe());
     }
 
     /** The deleted keyspaces of the name, the latest last. */
     List<DeletedKeyspace> earlierLives() {
-        return  KeyspaceRules.deleted(Waits.result(users.read(name())), name());
+        return KeyspaceRules.deleted(Waits.result(users.read(name())), name());
     }
 
     /** Returns the record once no copy is being installed. */

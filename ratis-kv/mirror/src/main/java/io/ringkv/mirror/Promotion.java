@@ -143,8 +143,7 @@ final class Promotion {
         tag = sides.target().getMirror().getTag();
         compared = sides.source();
         sides.fencesToSeal().forEach(source::seal);
-        Optional<RingKvException> obstacle =
-                PromotionPlan.obstacleToBegin(sides, options.aborts());
+        Optional<RingKvException> obstacle = PromotionPlan.obstacleToBegin(sides, options.aborts());
         if (obstacle.isPresent() && sides.target().hasMirror()) {
             // The admin may go on with --force, which does not ask the source.
             users.shutOutLaterOwners(sides);
@@ -173,7 +172,7 @@ final class Promotion {
         Head head = Objects.requireNonNull(compared);
         replay = new Replay(source, target, keyspace, 0);
         replay.compare();
-        if ( !keyspace.getMirror().getSource().equals(head.source())) {
+        if (!keyspace.getMirror().getSource().equals(head.source())) {
             target.send(keyspace.getId(), MirrorStep.newBuilder().setAdopt(head.source()));
         }
         checksRights = source.checksRightsWhenFenced();

@@ -2,7 +2,6 @@ package io.ringkv.mirror;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.common.Feature;
 import io.ringkv.mirror.plan.Head;
 import io.ringkv.rpc.KeyspaceLimits;
 import io.ringkv.rpc.KeyspaceMirror;

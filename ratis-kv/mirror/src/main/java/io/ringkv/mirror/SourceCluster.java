@@ -7,8 +7,6 @@ import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspacePager;
 import io.ringkv.client.operation.ChangeCursor;
-import io.ringkv.common.Feature;
-import io.ringkv.common.LevelRefusal;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
@@ -317,11 +315,8 @@ public final class SourceCluster {
 
         @Override
         public void raise(long fence) {
-            Waits.result(calls.administer(
-                    id.get(),
-                    KeyspaceAdminOp.newBuilder().setFence(fenceOf(fence))));
+            Waits.result(calls.administer(id.get(), KeyspaceAdminOp.newBuilder().setFence(fenceOf(fence))));
         }
-
 
         private KeyspaceAdminOp.Fence.Builder fenceOf(long member) {
             return KeyspaceAdminOp.Fence.newBuilder().setMember(member).setEpoch(epoch);
@@ -329,7 +324,9 @@ public final class SourceCluster {
 
         @Override
         public void seal(long fence) {
-            Waits.result(calls.administer(id.get(), KeyspaceAdminOp.newBuilder().setFence(fenceOf(fence).setSeal(true))));
+            Waits.result(calls.administer(
+                    id.get(),
+                    KeyspaceAdminOp.newBuilder().setFence(fenceOf(fence).setSeal(true))));
         }
 
         @Override

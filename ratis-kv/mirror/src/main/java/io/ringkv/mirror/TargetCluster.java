@@ -4,7 +4,6 @@ import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.common.Feature;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.mirror.cluster.ClusterUsers;
 import io.ringkv.mirror.cluster.KeyspaceListing;
@@ -49,9 +48,8 @@ public final class TargetCluster {
 
     /** The deletions whose keyspace has a copy here. Blocks. Unless the name is empty, it may leave out the others. */
     List<DeletedKeyspace> deletedOriginals(String name) {
-        return  Waits.result(users.read(name)).getDeletedKeyspacesList().stream()
-                        .filter(KeyspaceRules::hasRemainingCopy)
-                        .toList();
+        return Waits.result(users.read(name)).getDeletedKeyspacesList().stream()
+                .filter(KeyspaceRules::hasRemainingCopy)
+                .toList();
     }
-
 }

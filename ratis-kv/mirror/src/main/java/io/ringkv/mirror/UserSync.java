@@ -169,13 +169,14 @@ final class UserSync {
 
     private void tellLives(Head head, Runnable check) {
         List<DeletedKeyspace> lives = source.earlierLives();
-        prepareLives(KeyspaceLives.idsWithKept(head.keyspace(), lives), lives, check).run();
+        prepareLives(KeyspaceLives.idsWithKept(head.keyspace(), lives), lives, check)
+                .run();
         toldLives = lives;
     }
 
     /** The lives that the source's name has had, if they concern the certificates of the mirror. */
     private List<DeletedKeyspace> readLives(Head head, boolean isExact) {
-        if ( !head.source().getName().equals(target.name())) {
+        if (!head.source().getName().equals(target.name())) {
             return List.of();
         }
         var unused = source.users(isExact);
@@ -214,7 +215,7 @@ final class UserSync {
      * promotion too. It takes that back if the original was restored.
      */
     void shutOutLaterOwners(Sides sides) {
-        if ( !NameHistory.hasCopy(sides)) {
+        if (!NameHistory.hasCopy(sides)) {
             return;
         }
         List<DeletedKeyspace> lives = historyOf(sides).toRecord();
@@ -380,11 +381,11 @@ final class UserSync {
     /** @param digest of the source's users before a fence, or 0 to follow them again */
     void recordChecked(KeyspaceRecord mirror, long digest) {
         target.send(
-                    mirror.getId(),
-                    MirrorStep.newBuilder()
-                            .setCheckedUsers(MirrorStep.CheckedUsers.newBuilder()
-                                    .setAttemptId(mirror.getMirror().getAttemptId())
-                                    .setDigest(digest)));
+                mirror.getId(),
+                MirrorStep.newBuilder()
+                        .setCheckedUsers(MirrorStep.CheckedUsers.newBuilder()
+                                .setAttemptId(mirror.getMirror().getAttemptId())
+                                .setDigest(digest)));
     }
 
     /** Fails if the users differ from those that the source had before a fence under which it checked no rights. */

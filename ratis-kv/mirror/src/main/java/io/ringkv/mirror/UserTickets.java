@@ -53,7 +53,7 @@ final class UserTickets {
 
     /** A new ticket. */
     long next() {
-        return  target.random.nextLong(1, Long.MAX_VALUE);
+        return target.random.nextLong(1, Long.MAX_VALUE);
     }
 
     /** Sets a ticket, and then runs a step that checks the mirror's record and makes a change with that ticket. */

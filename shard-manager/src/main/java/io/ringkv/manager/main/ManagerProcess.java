@@ -120,7 +120,6 @@ public final class ManagerProcess implements AutoCloseable {
     private final ManagerAddressBook book = new ManagerAddressBook();
     private final Gateway gateway;
 
-
     private final ProcessRuntime<ManagerIdentity> runtime;
     private final boolean hasMoved;
     private final @Nullable Node node;
@@ -330,11 +329,7 @@ public final class ManagerProcess implements AutoCloseable {
         ClusterService cluster =
                 closing.add(new ClusterService(control, members, maps, this::identity, loops.next(), channels));
         KnownAddresses addresses = KnownAddresses.read(directory.path());
-        AccessDistribution rules = new AccessDistribution(
-                control,
-                raft::state,
-                accessDeltas,
-                wallClock);
+        AccessDistribution rules = new AccessDistribution(control, raft::state, accessDeltas, wallClock);
         peer.serve(new CoordinationService(
                         control, members, new JoinPreparation(membership, addresses::write, worker), rules)
                 .bindService());

@@ -2,7 +2,6 @@ package io.ringkv.manager.membership;
 
 import static io.ringkv.process.address.ManagerAddressBook.isSamePlace;
 
-import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.manager.state.Generations;
@@ -44,8 +43,7 @@ final class AddressClaim {
      *
      * @param isAccepted it has not moved, or its new addresses were confirmed
      */
-    static @Nullable RingKvException refusal(
-            ManagerRecord self, boolean isAccepted,  List<Answer> answers) {
+    static @Nullable RingKvException refusal(ManagerRecord self, boolean isAccepted, List<Answer> answers) {
         for (Answer answer : answers) {
             ManagerRecord there = answer.manager();
             boolean isTwin = there != null && there.id().equals(self.id()) && !isSamePlace(there, self);

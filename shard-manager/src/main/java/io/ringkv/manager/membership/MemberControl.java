@@ -1,6 +1,5 @@
 package io.ringkv.manager.membership;
 
-import java.util.concurrent.Executor;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ManagerId;
@@ -31,6 +30,7 @@ import io.ringkv.rpc.support.HostPort;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -42,8 +42,8 @@ import org.jspecify.annotations.Nullable;
  * Manages the membership of the manager group while this manager leads it, and handles requests from members and
  * standbys.
  *
- * <p>Threading: all state is confined to the control thread, which is handed in. The public methods may be called by any
- * thread, {@link #tick} by the control thread; they queue up for it, a bounded number of them.
+ * <p>Threading: all state is confined to the control thread, which is handed in. The public methods may be called by
+ * any thread, {@link #tick} by the control thread; they queue up for it, a bounded number of them.
  */
 public final class MemberControl {
 
@@ -52,7 +52,8 @@ public final class MemberControl {
 
     private static final int PENDING_MAX = 64;
     private static final long NANOS_PER_MILLI = 1_000_000;
-private static final Executor ADMIN_THREADS = task -> Thread.ofVirtual().name("manager-admin").start(task);
+    private static final Executor ADMIN_THREADS =
+            task -> Thread.ofVirtual().name("manager-admin").start(task);
 
     private final ManagerId self;
     private final RosterLimits limits;
@@ -101,8 +102,9 @@ private static final Executor ADMIN_THREADS = task -> Thread.ofVirtual().name("m
         this.wallClock = wallClock;
         this.clock = clock;
         this.thread = thread;
-        this.handler = new MembershipAdminHandler(new RosterRules(limits), log, group, calls, this::propose, this::callAsLeader);
-this.heartbeatHandler = new ManagerHeartbeatHandler(log, this::propose);
+        this.handler = new MembershipAdminHandler(
+                new RosterRules(limits), log, group, calls, this::propose, this::callAsLeader);
+        this.heartbeatHandler = new ManagerHeartbeatHandler(log, this::propose);
         this.lastTickNanos = clock.nanos();
     }
 
@@ -183,12 +185,14 @@ this.heartbeatHandler = new ManagerHeartbeatHandler(log, this::propose);
     /** Plans such a change; fails likewise. */
     public CompletionStage<ClusterPlan> plan(PlanQuestion question) {
         return CompletableFuture.supplyAsync(() -> handler.plan(question), ADMIN_THREADS);
-}
+    }
 
-/** Runs a step on the control thread, and blocks until it has its result. */
-private <T> T callAsLeader(Function<MembershipController, T> step) {
-return call(leading -> CompletableFuture.completedFuture(step.apply(requireLeading(leading)))).toCompletableFuture().join();
-}
+    /** Runs a step on the control thread, and blocks until it has its result. */
+    private <T> T callAsLeader(Function<MembershipController, T> step) {
+        return call(leading -> CompletableFuture.completedFuture(step.apply(requireLeading(leading))))
+                .toCompletableFuture()
+                .join();
+    }
 
     private MembershipController requireLeading(@Nullable MembershipController leading) {
         if (leading == null) {

@@ -1,8 +1,5 @@
 package io.ringkv.manager.membership;
 
-import java.util.Optional;
-import java.util.concurrent.CompletionException;
-import java.util.function.Function;
 import static com.google.common.base.Preconditions.checkState;
 
 import io.ringkv.common.FeatureLevel;
@@ -36,9 +33,10 @@ import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.HostPort;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -50,11 +48,11 @@ import org.jspecify.annotations.Nullable;
  * it proposes a change together with the checks that allow it.
  */
 final class MembershipAdminHandler {
-/** Runs steps on the control thread. */
-interface ControlThread {
-/** Waits for the step's result, and fails if this manager does not lead. */
-<T> T call(Function<MembershipController, T> step);
-}
+    /** Runs steps on the control thread. */
+    interface ControlThread {
+        /** Waits for the step's result, and fails if this manager does not lead. */
+        <T> T call(Function<MembershipController, T> step);
+    }
 
     private static final String ADDITION = "ADD_MANAGER";
     private static final String REMOVAL = "REMOVE_MANAGER";
@@ -82,34 +80,37 @@ interface ControlThread {
         this.control = control;
     }
 
-/** Changes the members, and returns once the change is logged. */
-ChangeReply change(ChangeRequest request) {
-long epoch = request.getExpectedRingEpoch();
-if (!request.hasAddManager()) {
-return control.call(controller -> {
-checkCluster(request);
-return remove(request.getRemoveManager().getManager(), epoch, controller);
-}).await();
-}
-String name = request.getAddManager().getManager();
-ManagerRecord listed = control.call(_ -> {
-checkCluster(request);
-return lookUp(name);
-}).orElse(null);
-Candidate candidate = identify(name, listed);
-ManagerRecord manager = candidate.known() != null ? candidate.known() : register(candidate);
-ChangeReply reply = control.call(controller -> add(manager, candidate, epoch, controller)).await();
-return reply.toBuilder().setManager(manager.id().toString()).build();
-}
+    /** Changes the members, and returns once the change is logged. */
+    ChangeReply change(ChangeRequest request) {
+        long epoch = request.getExpectedRingEpoch();
+        if (!request.hasAddManager()) {
+            return control.call(controller -> {
+                        checkCluster(request);
+                        return remove(request.getRemoveManager().getManager(), epoch, controller);
+                    })
+                    .await();
+        }
+        String name = request.getAddManager().getManager();
+        ManagerRecord listed = control.call(_ -> {
+                    checkCluster(request);
+                    return lookUp(name);
+                })
+                .orElse(null);
+        Candidate candidate = identify(name, listed);
+        ManagerRecord manager = candidate.known() != null ? candidate.known() : register(candidate);
+        ChangeReply reply = control.call(controller -> add(manager, candidate, epoch, controller))
+                .await();
+        return reply.toBuilder().setManager(manager.id().toString()).build();
+    }
 
-/** The reply to a request that a step has accepted. */
-private interface PendingReply {
-/** Blocks until the outcome of the step's proposal is known, if it has made one. */
-ChangeReply await();
-}
+    /** The reply to a request that a step has accepted. */
+    private interface PendingReply {
+        /** Blocks until the outcome of the step's proposal is known, if it has made one. */
+        ChangeReply await();
+    }
 
     private void checkCluster(ChangeRequest request) {
-ClusterId claimed = IdMessages.optionalClusterId(request.getClusterId());
+        ClusterId claimed = IdMessages.optionalClusterId(request.getClusterId());
         ClusterState state = log.state();
         if (!state.exists()) {
             throw ClusterIdCheck.noState();
@@ -138,32 +139,32 @@ ClusterId claimed = IdMessages.optionalClusterId(request.getClusterId());
         }
     }
 
-/** Returns nothing for an address that is not in the roster, and fails for any other unknown name. */
-private Optional<ManagerRecord> lookUp(String name) {
-ManagerRecord known = find(log.state().managers(), name);
-if (known == null && !name.contains(":")) {
-throw notFound(name);
-}
-return Optional.ofNullable(known);
-}
+    /** Returns nothing for an address that is not in the roster, and fails for any other unknown name. */
+    private Optional<ManagerRecord> lookUp(String name) {
+        ManagerRecord known = find(log.state().managers(), name);
+        if (known == null && !name.contains(":")) {
+            throw notFound(name);
+        }
+        return Optional.ofNullable(known);
+    }
 
-/** Asks the process who it is. Blocks. */
-private Candidate identify(String name, @Nullable ManagerRecord listed) {
-HostPort address = HostPort.parse(listed == null ? name : listed.clientAddress());
-ProcessIdentity answer;
-try {
-answer = calls.identify(address).join();
-} catch (CompletionException e) {
-// A port that speaks another protocol counts as a process that is not a manager.
-boolean isOtherProcess = listed == null && FailureStatus.isOtherProtocol(FailureStatus.toException(e));
-return new Candidate(listed, isOtherProcess ? ProcessIdentity.getDefaultInstance() : null);
-}
-return listed != null ? new Candidate(listed, answer) : control.call(_ -> new Candidate(byId(answer), answer));
-}
+    /** Asks the process who it is. Blocks. */
+    private Candidate identify(String name, @Nullable ManagerRecord listed) {
+        HostPort address = HostPort.parse(listed == null ? name : listed.clientAddress());
+        ProcessIdentity answer;
+        try {
+            answer = calls.identify(address).join();
+        } catch (CompletionException e) {
+            // A port that speaks another protocol counts as a process that is not a manager.
+            boolean isOtherProcess = listed == null && FailureStatus.isOtherProtocol(FailureStatus.toException(e));
+            return new Candidate(listed, isOtherProcess ? ProcessIdentity.getDefaultInstance() : null);
+        }
+        return listed != null ? new Candidate(listed, answer) : control.call(_ -> new Candidate(byId(answer), answer));
+    }
 
     /** The member or standby that answered at an address other than the one in the roster. */
     private @Nullable ManagerRecord byId(ProcessIdentity answer) {
-return !answer.hasManager()
+        return !answer.hasManager()
                 ? null
                 : log.state()
                         .managers()
@@ -185,24 +186,25 @@ return !answer.hasManager()
         return new RingKvException(ErrorCode.MANAGER_NOT_FOUND, "There is no manager " + name);
     }
 
-private PendingReply add(ManagerRecord manager, Candidate candidate, long expectedRingEpoch, MembershipController controller) {
-ManagerRoster roster = log.state().managers();
-if (roster.member(manager.id()) != null) {
-return unchanged();
-}
-if (candidate.answer() != null && candidate.answer().hasManager()) {
-checkLevel(candidate.answer().getLevelHighest(), log.state());
-}
-GroupObservation seen = requireObservation();
-refuse(rules.againstAdding(roster, seen, manager, candidate.isHeard()));
-if (controller.staffing(log.state(), seen).leaving().contains(manager.id())) {
-refuse(List.of("The node of manager " + manager.label() + " is drained or removed"));
-}
-controller.heard(manager.id());
-List<String> warnings = rules.warnings(roster, seen, manager.id(), true);
-return logged(new StartManagerChange(manager.id(), true, true, WANTED), controller, expectedRingEpoch, warnings);
-}
-
+    private PendingReply add(
+            ManagerRecord manager, Candidate candidate, long expectedRingEpoch, MembershipController controller) {
+        ManagerRoster roster = log.state().managers();
+        if (roster.member(manager.id()) != null) {
+            return unchanged();
+        }
+        if (candidate.answer() != null && candidate.answer().hasManager()) {
+            checkLevel(candidate.answer().getLevelHighest(), log.state());
+        }
+        GroupObservation seen = requireObservation();
+        refuse(rules.againstAdding(roster, seen, manager, candidate.isHeard()));
+        if (controller.staffing(log.state(), seen).leaving().contains(manager.id())) {
+            refuse(List.of("The node of manager " + manager.label() + " is drained or removed"));
+        }
+        controller.heard(manager.id());
+        List<String> warnings = rules.warnings(roster, seen, manager.id(), true);
+        return logged(
+                new StartManagerChange(manager.id(), true, true, WANTED), controller, expectedRingEpoch, warnings);
+    }
 
     /** Requires a manager that is in no roster and belongs to no cluster. */
     private static ProcessIdentity requireFree(@Nullable ProcessIdentity answer) {
@@ -222,22 +224,24 @@ return logged(new StartManagerChange(manager.id(), true, true, WANTED), controll
         return answer;
     }
 
-/** Makes a manager that is in no roster a standby. Blocks. */
-private ManagerRecord register(Candidate candidate) {
-ProcessIdentity answer = requireFree(candidate.answer());
-ManagerId id = IdMessages.managerId(answer.getManager().getManagerId());
-Applied applied = await(control.call(_ -> {
-checkLevel(answer.getLevelHighest(), log.state());
-return proposer.propose(RegisterStandby.of(answer.getManager()), 0, 0);
-}));
-ManagerRecord record = applied.state().managers().manager(id);
-checkState(record != null, "manager %s was registered but is not in the roster", id);
-return record;
-}
+    /** Makes a manager that is in no roster a standby. Blocks. */
+    private ManagerRecord register(Candidate candidate) {
+        ProcessIdentity answer = requireFree(candidate.answer());
+        ManagerId id = IdMessages.managerId(answer.getManager().getManagerId());
+        Applied applied = await(control.call(_ -> {
+            checkLevel(answer.getLevelHighest(), log.state());
+            return proposer.propose(RegisterStandby.of(answer.getManager()), 0, 0);
+        }));
+        ManagerRecord record = applied.state().managers().manager(id);
+        checkState(record != null, "manager %s was registered but is not in the roster", id);
+        return record;
+    }
 
-private static Applied await(CompletionStage<Applied> proposal) {
-return proposal.handle(ProposalOutcome::requireChange).toCompletableFuture().join();
-}
+    private static Applied await(CompletionStage<Applied> proposal) {
+        return proposal.handle(ProposalOutcome::requireChange)
+                .toCompletableFuture()
+                .join();
+    }
 
     private PendingReply remove(String name, long expectedRingEpoch, MembershipController controller) {
         ManagerRoster roster = log.state().managers();
@@ -280,39 +284,42 @@ return proposal.handle(ProposalOutcome::requireChange).toCompletableFuture().joi
         }
     }
 
-private PendingReply unchanged() {
-ChangeReply reply = ChangeReply.newBuilder().setRingEpoch(log.state().ringEpoch()).build();
-return () -> reply;
-}
+    private PendingReply unchanged() {
+        ChangeReply reply =
+                ChangeReply.newBuilder().setRingEpoch(log.state().ringEpoch()).build();
+        return () -> reply;
+    }
 
-private PendingReply logged(ClusterCommand command, MembershipController controller, long expectedRingEpoch, List<String> notices) {
-CompletionStage<Applied> proposal = proposer.propose(command, command.isLeadersDecision() ? controller.term() : 0, expectedRingEpoch);
-return () -> {
-Applied change = await(proposal);
-return ChangeReply.newBuilder()
-.setChanged(!change.events().isEmpty())
-.setRingEpoch(change.state().ringEpoch())
-.addAllNotices(notices)
-.build();
-};
-}
+    private PendingReply logged(
+            ClusterCommand command, MembershipController controller, long expectedRingEpoch, List<String> notices) {
+        CompletionStage<Applied> proposal =
+                proposer.propose(command, command.isLeadersDecision() ? controller.term() : 0, expectedRingEpoch);
+        return () -> {
+            Applied change = await(proposal);
+            return ChangeReply.newBuilder()
+                    .setChanged(!change.events().isEmpty())
+                    .setRingEpoch(change.state().ringEpoch())
+                    .addAllNotices(notices)
+                    .build();
+        };
+    }
 
-/** Plans a membership change. */
-ClusterPlan plan(PlanQuestion question) {
-if (question.hasRemoveManager()) {
-return control.call(_ -> planRemoval(question.getRemoveManager().getManager()));
-}
-String name = question.getAddManager().getManager();
-Candidate candidate = identify(name, control.call(_ -> lookUp(name)).orElse(null));
-return control.call(controller -> planAddition(candidate, controller));
-}
+    /** Plans a membership change. */
+    ClusterPlan plan(PlanQuestion question) {
+        if (question.hasRemoveManager()) {
+            return control.call(_ -> planRemoval(question.getRemoveManager().getManager()));
+        }
+        String name = question.getAddManager().getManager();
+        Candidate candidate = identify(name, control.call(_ -> lookUp(name)).orElse(null));
+        return control.call(controller -> planAddition(candidate, controller));
+    }
 
     private ClusterPlan planRemoval(String name) {
-ManagerRoster roster = log.state().managers();
-ManagerRecord known = find(roster, name);
-if (known == null) {
-throw notFound(name);
-}
+        ManagerRoster roster = log.state().managers();
+        ManagerRecord known = find(roster, name);
+        if (known == null) {
+            throw notFound(name);
+        }
         ClusterPlan.Builder plan =
                 ClusterPlan.newBuilder().setRingEpoch(log.state().ringEpoch());
         if (roster.member(known.id()) == null) {

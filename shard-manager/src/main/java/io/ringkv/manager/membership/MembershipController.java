@@ -265,18 +265,19 @@ final class MembershipController {
         RosterDriver.Soft soft =
                 new RosterDriver.Soft(nowMillis - followedSince, preparedNumber == change.number(), isAsking);
         switch (driver.next(roster, seen, soft)) {
-case RosterAction.Wait wait -> waitsFor = wait.why();
-case RosterAction.Tell tell -> propose(new AdvanceManagerChange(change.number(), tell.phase(), withFailure(tell)));
-case RosterAction.EndStaging() -> {
-LOG.info("event=manager-staging-ended change={}", change.number());
-ask(group.stepDown(), change);
-}
-case RosterAction.Request request -> {
-if (nowMillis >= askNotBefore) {
-carryOut(roster, change, request);
-}
-}
-}
+            case RosterAction.Wait wait -> waitsFor = wait.why();
+            case RosterAction.Tell tell ->
+                propose(new AdvanceManagerChange(change.number(), tell.phase(), withFailure(tell)));
+            case RosterAction.EndStaging() -> {
+                LOG.info("event=manager-staging-ended change={}", change.number());
+                ask(group.stepDown(), change);
+            }
+            case RosterAction.Request request -> {
+                if (nowMillis >= askNotBefore) {
+                    carryOut(roster, change, request);
+                }
+            }
+        }
     }
 
     private String withFailure(RosterAction.Tell tell) {
@@ -287,26 +288,26 @@ carryOut(roster, change, request);
 
     private void carryOut(ManagerRoster roster, ManagerChange change, RosterAction.Request act) {
         switch (act) {
-case RosterAction.Prepare prepare -> prepare(change, prepare);
-case RosterAction.Add add -> {
-            LOG.info(
-                    "event=manager-joins change={} manager={}",
-                    change.number(),
-                    add.manager().label());
-            ask(group.addVoter(add.manager(), roster.memberIds()), change);
-}
-case RosterAction.Remove remove -> {
-            LOG.info(
-                    "event=manager-leaves change={} manager={}",
-                    change.number(),
-                    change.manager().label());
-            ask(group.removeVoter(remove.manager(), roster.memberIds()), change);
-}
-case RosterAction.Transfer transfer -> {
-            LOG.info("event=manager-hands-over change={} to={}", change.number(), transfer.to());
-            ask(group.transferLeadership(transfer.to()), change);
-}
-}
+            case RosterAction.Prepare prepare -> prepare(change, prepare);
+            case RosterAction.Add add -> {
+                LOG.info(
+                        "event=manager-joins change={} manager={}",
+                        change.number(),
+                        add.manager().label());
+                ask(group.addVoter(add.manager(), roster.memberIds()), change);
+            }
+            case RosterAction.Remove remove -> {
+                LOG.info(
+                        "event=manager-leaves change={} manager={}",
+                        change.number(),
+                        change.manager().label());
+                ask(group.removeVoter(remove.manager(), roster.memberIds()), change);
+            }
+            case RosterAction.Transfer transfer -> {
+                LOG.info("event=manager-hands-over change={} to={}", change.number(), transfer.to());
+                ask(group.transferLeadership(transfer.to()), change);
+            }
+        }
     }
 
     private void prepare(ManagerChange change, RosterAction.Prepare act) {

@@ -3,7 +3,6 @@ package io.ringkv.manager.service;
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.auth.rules.Policy;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -21,7 +20,6 @@ import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
-import io.ringkv.rpc.KeyspaceEnd;
 import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Secrets;
@@ -57,10 +55,7 @@ public final class AccessDistribution {
     private record Waiter(long version, CompletableFuture<Boolean> stored) {}
 
     public AccessDistribution(
-            ManagerControl control,
-            Supplier<ClusterState> state,
-            AccessDeltas deltas,
-            InstantSource wallClock) {
+            ManagerControl control, Supplier<ClusterState> state, AccessDeltas deltas, InstantSource wallClock) {
         this.wallClock = wallClock;
         this.deltas = deltas;
         this.control = control;
@@ -122,19 +117,19 @@ public final class AccessDistribution {
     CompletionStage<ChangeReply> change(ChangeRequest request, boolean isEncrypted) {
         AccessChange change = request.getChangeAccess();
         if (isOutdated(request)) {
-return CompletableFuture.failedFuture(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-.sentence("The client changes the users of keyspace " + change.getName() + " without recording the deletion of a keyspace of that name, so the users are unchanged")
-.advice("Upgrade the client, and try again")
-.build());
-}
-// Only the leader hears the servers; any other manager is refused at once.
+            return CompletableFuture.failedFuture(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                    .sentence("The client changes the users of keyspace " + change.getName()
+                            + " without recording the deletion of a keyspace of that name, so the users are unchanged")
+                    .advice("Upgrade the client, and try again")
+                    .build());
+        }
+        // Only the leader hears the servers; any other manager is refused at once.
         boolean waitsBefore = (change.getSetEnabled() || change.getSetProtected()) && !versionsByServer.isEmpty();
         Policy atArrival = state.get().access();
         // No server enforces a ticket.
         long afterMillis = change.hasSetTicket() ? 0 : AFTER_MILLIS;
         return awaitServers(waitsBefore ? BEFORE_MILLIS : 0)
-                .thenCompose(
-                        _ -> control.change(request, present -> command(change, atArrival, present)))
+                .thenCompose(_ -> control.change(request, present -> command(change, atArrival, present)))
                 .thenApply(reply -> reply.toBuilder()
                         .setAccessVersion(state.get().access().version())
                         .build())
@@ -142,14 +137,14 @@ return CompletableFuture.failedFuture(RingKvException.builder(ErrorCode.OPERATIO
                         reply -> awaitServers(afterMillis).thenApply(after -> withNotices(reply, change, isEncrypted)));
     }
 
-/**
- * Whether the request has a form of clients before release 0.7. They name no id when they delete a keyspace, and
- * record no missed deletion before they set a root password, so a former owner's certificates would stay valid.
- */
-private static boolean isOutdated(ChangeRequest request) {
-AccessChange change = request.getChangeAccess();
-return change.hasDeleteKeyspace() || (change.hasSetRoot() && !request.getHasEndedFormer());
-}
+    /**
+     * Whether the request has a form of clients before release 0.7. They name no id when they delete a keyspace, and
+     * record no missed deletion before they set a root password, so a former owner's certificates would stay valid.
+     */
+    private static boolean isOutdated(ChangeRequest request) {
+        AccessChange change = request.getChangeAccess();
+        return change.hasDeleteKeyspace() || (change.hasSetRoot() && !request.getHasEndedFormer());
+    }
 
     private ChangeAccess command(AccessChange change, Policy atArrival, ClusterState present) {
         long floor = servers(present).mapToLong(this::versionOf).max().orElse(0);

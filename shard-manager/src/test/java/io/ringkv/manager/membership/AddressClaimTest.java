@@ -36,7 +36,6 @@ class AddressClaimTest {
                 .isNull();
     }
 
-
     @Test
     void onlyAMapOfALaterRecoveryEndsAMembership() {
         long floor = Generations.floorAbove(0);

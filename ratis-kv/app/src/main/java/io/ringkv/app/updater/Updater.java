@@ -36,26 +36,26 @@ final class Updater {
             step = new UpdateStep.Wait("Replacing no pod. " + e.getMessage());
         }
         return switch (step) {
-case UpdateStep.Done() -> new Progress(true, "All pods are up to date");
-case UpdateStep.Wait(String reason) -> new Progress(false, reason);
-case UpdateStep.Evict(NodePod pod) -> {
-            // The uid keeps a late request from hitting the pod's successor.
-            Map<String, Object> eviction = Map.of(
-                    "apiVersion",
-                    "policy/v1",
-                    "kind",
-                    "Eviction",
-                    "metadata",
-                    Map.of("name", pod.name()),
-                    "deleteOptions",
-                    Map.of("preconditions", Map.of("uid", pod.uid())));
-            yield replace(pod, "POST", "/eviction", eviction);
-}
-case UpdateStep.Delete(NodePod pod) -> {
-            Map<String, String> unchanged = Map.of("uid", pod.uid(), "resourceVersion", pod.version());
-            yield replace(pod, "DELETE", "", Map.of("preconditions", unchanged));
-}
-};
+            case UpdateStep.Done() -> new Progress(true, "All pods are up to date");
+            case UpdateStep.Wait(String reason) -> new Progress(false, reason);
+            case UpdateStep.Evict(NodePod pod) -> {
+                // The uid keeps a late request from hitting the pod's successor.
+                Map<String, Object> eviction = Map.of(
+                        "apiVersion",
+                        "policy/v1",
+                        "kind",
+                        "Eviction",
+                        "metadata",
+                        Map.of("name", pod.name()),
+                        "deleteOptions",
+                        Map.of("preconditions", Map.of("uid", pod.uid())));
+                yield replace(pod, "POST", "/eviction", eviction);
+            }
+            case UpdateStep.Delete(NodePod pod) -> {
+                Map<String, String> unchanged = Map.of("uid", pod.uid(), "resourceVersion", pod.version());
+                yield replace(pod, "DELETE", "", Map.of("preconditions", unchanged));
+            }
+        };
     }
 
     private Progress replace(NodePod pod, String method, String subresource, Map<String, Object> body)

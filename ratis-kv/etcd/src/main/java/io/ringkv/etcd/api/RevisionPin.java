@@ -33,9 +33,7 @@ final class RevisionPin {
                 });
     }
 
-    /**
-     * Failures are ignored: without the pin, the call fails only if its revision is compacted.
-     */
+    /** Failures are ignored: without the pin, the call fails only if its revision is compacted. */
     static void keep(EtcdCall call, long keyspaceId, long revision, BooleanSupplier isNeeded) {
         if (isNeeded.getAsBoolean() && !call.hasEnded()) {
             var unusedPin = call.keyspace()

@@ -1,12 +1,11 @@
 package io.ringkv.etcd.call;
 
-import io.ringkv.common.FeatureLevel;
 import io.grpc.Status;
 import io.ringkv.auth.rules.Claim;
 import io.ringkv.client.keyspace.KeyspaceLives;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.keyspace.KeyspaceReads;
-import io.ringkv.etcd.keyspace.RemoteKeyspace;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceRecord;
@@ -14,7 +13,6 @@ import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

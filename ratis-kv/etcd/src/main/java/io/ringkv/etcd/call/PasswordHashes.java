@@ -1,14 +1,13 @@
 package io.ringkv.etcd.call;
 
-import io.ringkv.common.FeatureLevel;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.ringkv.auth.AccessControl;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.support.Passwords;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntSupplier;
 
 /**
  * Makes the password hashes of a server's etcd ports. Thread-safe.

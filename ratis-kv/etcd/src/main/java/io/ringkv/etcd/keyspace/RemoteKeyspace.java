@@ -5,7 +5,6 @@ import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.admission.Admission;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -86,7 +85,6 @@ public final class RemoteKeyspace {
     public RangeCounts counts() {
         return counts;
     }
-
 
     /** Returns a random lease id with 16 hexadecimal digits, as the ids of etcd have. */
     public long newLeaseId() {

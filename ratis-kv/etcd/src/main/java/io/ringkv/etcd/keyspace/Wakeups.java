@@ -3,7 +3,6 @@ package io.ringkv.etcd.keyspace;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.keyspace.IdleKeyspaces;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;

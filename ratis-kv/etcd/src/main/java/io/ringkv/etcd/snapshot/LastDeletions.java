@@ -1,7 +1,6 @@
 package io.ringkv.etcd.snapshot;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.Feature;
 import io.ringkv.common.limit.Limits;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,8 +37,8 @@ public final class LastDeletions {
         }
     }
 
-/** Returns all keys, unless they are unknown or too large for one log entry. */
-public Optional<List<ByteString>> keys() {
-return isComplete ? Optional.of(List.copyOf(keys)) : Optional.empty();
-}
+    /** Returns all keys, unless they are unknown or too large for one log entry. */
+    public Optional<List<ByteString>> keys() {
+        return isComplete ? Optional.of(List.copyOf(keys)) : Optional.empty();
+    }
 }

@@ -3,7 +3,6 @@ package io.ringkv.etcd.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.Feature;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;

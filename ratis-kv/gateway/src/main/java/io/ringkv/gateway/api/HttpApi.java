@@ -3,7 +3,6 @@ package io.ringkv.gateway.api;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.KeyValue;
-import io.ringkv.client.ReadOptions;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.http.Handler;

@@ -174,9 +174,7 @@ public final class WebConsole {
                 });
     }
 
-    /**
-     * The answer is empty if it is not wanted, or if the manager does not give it.
-     */
+    /** The answer is empty if it is not wanted, or if the manager does not give it. */
     private CompletableFuture<Answer> ask(Question question, boolean isWanted) {
         return isWanted
                 ? member.get()

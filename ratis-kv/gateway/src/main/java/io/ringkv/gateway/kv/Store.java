@@ -26,7 +26,6 @@ import io.ringkv.client.WatchRequest;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.common.Sha256;
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.gateway.net.Failures;
@@ -51,7 +50,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Store {
     private static final int IDEMPOTENCY_KEY_CHARS_MAX = 255;
-
 
     /** Smaller writes skip the {@link WriteWindow}, so that ordinary values never wait behind a burst. */
     private static final int LARGE_WRITE_BYTES = 64 << 10;
@@ -329,7 +327,8 @@ public final class Store {
     }
 
     /**
-     * Applies a write under a condition on the metadata of its key, which a shard cannot evaluate. The result is linearizable.
+     * Applies a write under a condition on the metadata of its key, which a shard cannot evaluate. The result is
+     * linearizable.
      */
     public CompletableFuture<Updated> update(Write write, Predicate<Optional<KeyValue>> condition) {
         return login.client()
@@ -347,7 +346,6 @@ public final class Store {
                         }))
                 .thenApply(Supplier::get);
     }
-
 
     /** Reads one page of keys in order. It has at most {@link ScanRequest#pageEntries} entries and about 1 MiB. */
     public CompletableFuture<ScanPage> scan(ScanRequest request, Reservation memory) {

@@ -23,7 +23,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -85,9 +84,7 @@ public final class RespProtocol implements Protocol {
         this.id = id;
     }
 
-    /**
-     * Returns the source of the protocols for the connections of one port.
-     */
+    /** Returns the source of the protocols for the connections of one port. */
     public static Supplier<Protocol> factory(
             Supplier<Login> logins,
             RespConfig config,

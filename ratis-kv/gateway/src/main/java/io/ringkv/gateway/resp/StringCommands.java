@@ -37,7 +37,6 @@ final class StringCommands {
     /** A larger value is not kept for the rest of a run, because the memory limit does not count it. */
     private static final int SHARED_ENTRY_BYTES_MAX = 512;
 
-
     private final Store store;
     private final SharedCommits commits;
     private final Ttls ttls;
@@ -163,10 +162,11 @@ final class StringCommands {
         return setExpiry(command.expect(1, 1).key(), Optional.empty());
     }
 
-private GatewayCall setExpiry(Bytes key, Optional<Expiry> expiry) {
-return new KeysCall(List.of(key), memory -> store.setExpiry(key, expiry).thenApply(changed -> Resp.integer(changed ? 1 : 0)));
-}
-
+    private GatewayCall setExpiry(Bytes key, Optional<Expiry> expiry) {
+        return new KeysCall(
+                List.of(key),
+                memory -> store.setExpiry(key, expiry).thenApply(changed -> Resp.integer(changed ? 1 : 0)));
+    }
 
     /** Atomic, unless that exceeds the limits of a transaction. */
     private GatewayCall delete(Command command) {
@@ -179,7 +179,7 @@ return new KeysCall(List.of(key), memory -> store.setExpiry(key, expiry).thenApp
                 keys,
                 memory -> atomic.run(memory).exceptionallyCompose(failure -> {
                     RingKvException reason = Failures.of(failure);
-                    if (reason.code() != ErrorCode.TXN_TOO_LARGE ) {
+                    if (reason.code() != ErrorCode.TXN_TOO_LARGE) {
                         throw reason;
                     }
                     return deleteEach(keys).exceptionally(stopped -> {

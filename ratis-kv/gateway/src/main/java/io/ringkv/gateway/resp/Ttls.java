@@ -3,8 +3,6 @@ package io.ringkv.gateway.resp;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expiry;
 import io.ringkv.client.KeyExpiry;
-import io.ringkv.common.Feature;
-import io.ringkv.common.limit.Limits;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.TransactionView;
 import io.ringkv.gateway.net.Failures;
@@ -17,7 +15,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The commands and arguments that concern the time to live. */

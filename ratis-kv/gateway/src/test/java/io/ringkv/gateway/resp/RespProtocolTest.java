@@ -3,7 +3,6 @@ package io.ringkv.gateway.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.Bytes;
-import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.SharedCommits;

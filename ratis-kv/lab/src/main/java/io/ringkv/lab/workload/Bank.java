@@ -121,10 +121,9 @@ record Bank(String name, List<Bytes> accounts, List<Long> opening) {
                 Function.BALANCES,
                 name,
                 Datum.nothing(),
-                access ->  Answer.of(numbers(access.readSnapshot(accounts).stream()
-                                .map(Bank::balance)
-                                .toList()))
-                        );
+                access -> Answer.of(numbers(access.readSnapshot(accounts).stream()
+                        .map(Bank::balance)
+                        .toList())));
     }
 
     private static boolean move(Transfer transfer, BlockingTransaction transaction) {

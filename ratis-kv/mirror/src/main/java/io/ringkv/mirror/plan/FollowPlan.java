@@ -58,7 +58,7 @@ public record FollowPlan(long owner, boolean acceptsSource) {
             step = Step.SETTLE_COPY;
         }
         boolean changes = step != Step.STOP && step != Step.EXAMINE;
-        boolean isClaimed = mirror.getOwner() == owner ;
+        boolean isClaimed = mirror.getOwner() == owner;
         return changes && sides.target().hasMirror() && !isClaimed ? Step.CLAIM : step;
     }
 
@@ -85,7 +85,6 @@ public record FollowPlan(long owner, boolean acceptsSource) {
         KeyspaceMirror.Source present = sides.source().source();
         return recorded.equals(present) ? Step.FOLLOW : Step.ADOPT;
     }
-
 
     /** The reason for {@link Step#STOP}. */
     public static RingKvException refusal(Sides sides, Evidence evidence) {

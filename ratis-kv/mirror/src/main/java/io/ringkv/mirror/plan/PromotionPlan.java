@@ -82,7 +82,7 @@ public final class PromotionPlan {
             return Optional.of(stillCopied(target));
         } else if (!sides.source().isOpen()) {
             return refusal(ErrorCode.KEYSPACE_NOT_FOUND, "The source is not open", "");
-        } else if (sides.relation() != Sides.Relation.FOLLOWS ) {
+        } else if (sides.relation() != Sides.Relation.FOLLOWS) {
             return refusal(
                     ErrorCode.INVALID_ARGUMENT,
                     "The mirror " + sides.name() + " was not copied from what now is "

@@ -73,7 +73,6 @@ final class FollowPlanTest {
     void aMirrorOfRelease06ContinuesWithoutACopy() throws Exception {
         Sides sides = sides(RECORDED, "id: 4 revision: 20 former_mirror { tag: 5 }");
 
-        assertThat(new FollowPlan(7, false).next(sides, Evidence.EQUAL, false))
-                .isEqualTo(Step.ADOPT);
+        assertThat(new FollowPlan(7, false).next(sides, Evidence.EQUAL, false)).isEqualTo(Step.ADOPT);
     }
 }

@@ -2,7 +2,6 @@ package io.ringkv.raft.division;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.time.NanoClock;
-import io.ringkv.file.SnapshotParts;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.Proposal;
 import io.ringkv.raft.RaftIds;
@@ -57,7 +56,6 @@ public abstract class RatisStateMachine extends BaseStateMachine {
      * @param sizeBytes its length
      */
     public record FinishedSnapshot(Path file, LogPosition position, long sizeBytes) {}
-
 
     private final OutgoingSnapshots outgoing = new OutgoingSnapshots(NanoClock.system());
     private volatile TermIndex delivered = TermIndex.INITIAL_VALUE;
@@ -121,7 +119,6 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     public final void checkUploaded(SnapshotDirectory.Snapshot snapshot) throws IOException {
         checkSnapshot(snapshot);
     }
-
 
     /** Stops serving; {@link #loadState} or {@link #closeState} follows. A snapshot under way is given up. */
     protected abstract void pauseState();

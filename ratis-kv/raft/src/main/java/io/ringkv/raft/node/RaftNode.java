@@ -133,8 +133,7 @@ public final class RaftNode implements AutoCloseable {
         this.scheduler = scheduler;
         this.rate = settings.newSnapshotRate();
         this.interceptor = new RaftRpcInterceptor(RaftIds.peer(id));
-        RaftPort port =
-                new RaftPort(settings.tls(),  interceptor);
+        RaftPort port = new RaftPort(settings.tls(), interceptor);
         this.replicator = new Replicator(settings.electionTimeoutMinMillis());
         this.addresses = new MemberAddresses(names);
         this.metrics = new RaftMetrics();

@@ -4,7 +4,6 @@ import io.ringkv.file.ConnectionBudget;
 import io.ringkv.raft.RaftTls;
 import io.ringkv.raft.transfer.SnapshotReceiver;
 import java.util.EnumSet;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.grpc.server.GrpcServices;

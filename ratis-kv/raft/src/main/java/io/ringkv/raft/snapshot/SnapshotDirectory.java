@@ -245,7 +245,6 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return newest;
     }
 
-
     /** Whether the directory of a transfer holds a snapshot that Ratis may have begun to install. */
     static boolean isComplete(Path transfer) throws IOException {
         return !completeIn(transfer).isEmpty();

@@ -65,7 +65,6 @@ final class SnapshotInstall implements AutoCloseable {
                 .build());
     }
 
-
     private void awaitReplies(TransferProgress progress) throws IOException, StatusException, InterruptedException {
         while (!isInstalled && acknowledgedChunks < sentChunks) {
             acknowledge(link.await(call, FollowerLink.verificationMillis(progress.totalBytes()), () -> {
@@ -79,7 +78,6 @@ final class SnapshotInstall implements AutoCloseable {
             }));
         }
     }
-
 
     private void acknowledge(InstallSnapshotReplyProto reply) throws IOException {
         isInstalled = reply.getResult() == InstallSnapshotResult.ALREADY_INSTALLED;

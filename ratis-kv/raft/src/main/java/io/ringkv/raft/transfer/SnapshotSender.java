@@ -26,7 +26,6 @@ import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.jspecify.annotations.Nullable;
@@ -239,7 +238,6 @@ public final class SnapshotSender {
             turns.end(this);
         }
     }
-
 
     /** Returns the snapshot that is the latest when the turn has come. */
     private PinnedSnapshot awaitTurn() throws IOException, InterruptedException {

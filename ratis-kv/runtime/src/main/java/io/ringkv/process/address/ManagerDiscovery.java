@@ -74,10 +74,7 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
      * @param ringEpoch of the shard map there; 0 if there is none, or no answer
      */
     public record Answer(
-            HostPort address,
-            @Nullable ManagerRecord manager,
-            List<ManagerRecord> known,
-            long ringEpoch) {}
+            HostPort address, @Nullable ManagerRecord manager, List<ManagerRecord> known, long ringEpoch) {}
 
     private final Owner owner;
     private final ManagerAddressBook book;

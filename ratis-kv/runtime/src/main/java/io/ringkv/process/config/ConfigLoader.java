@@ -135,7 +135,6 @@ public final class ConfigLoader {
         return this;
     }
 
-
     /**
      * The configuration of everything added so far. Values that another one wins over are not checked.
      *

@@ -2,11 +2,9 @@ package io.ringkv.process.config;
 
 import static com.google.common.base.Preconditions.checkArgument;
 
-import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * The definition of one setting: its key, type, default and documentation. A change takes effect at the next start.
@@ -47,7 +45,6 @@ public record Setting<T>(
         }
     }
 
-
     /** Creates a setting without unit or effects. */
     public static <T> Setting<T> of(String key, SettingType<T> type, T defaultValue, String meaning) {
         return new Setting<>(key, type, defaultValue, "", meaning, "", "");
@@ -63,18 +60,16 @@ public record Setting<T>(
         return new Setting<>(key, type, defaultValue, unit, meaning, whenTooSmall, whenTooLarge);
     }
 
-
-
     /** Name of the environment variable: {@code RINGKV_RAFT_ELECTION_TIMEOUT}. */
     public String environmentName() {
-        return ENVIRONMENT_PREFIX + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
+        return ENVIRONMENT_PREFIX
+                + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
     }
 
     /** Name of the command line flag: {@code --raft-election-timeout}. */
     public String flagName() {
         return flagNameOf(key);
     }
-
 
     /** The command line flag for a key. */
     public static String flagNameOf(String key) {

@@ -24,7 +24,7 @@ public final class Settings {
     }
 
     private void index(Setting<?> setting) {
-String key = setting.key();
+        String key = setting.key();
         checkArgument(byKey.put(key, setting) == null, "setting %s twice (expected: once)", key);
         String variable = setting.environmentName();
         Setting<?> other = byEnvironmentName.put(variable, setting);

@@ -50,7 +50,7 @@ public interface AgentListener {
     }
 
     /** The leading manager has answered a heartbeat that has asked whether this server is ready. */
-    default void onReadiness( Readiness verdict) {}
+    default void onReadiness(Readiness verdict) {}
 
     /** An attempt to reach the leading manager has failed for this reason, or with null has succeeded. */
     default void waits(@Nullable RingKvException reason) {}

@@ -345,8 +345,8 @@ final class HeartbeatSender {
                     : listener.onAccessRules(reply.getAccessRules()) && reply.hasAccessRules();
             reports.answered(reply);
             if (reply.hasReadiness()) {
-listener.onReadiness(reply.getReadiness());
-}
+                listener.onReadiness(reply.getReadiness());
+            }
             ringEpochHeard.accept(reply.getRingEpoch());
             for (Instruction instruction : reply.getInstructionsList()) {
                 host.obey(reply.getManagerTerm(), instruction);

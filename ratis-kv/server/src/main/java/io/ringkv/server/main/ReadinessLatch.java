@@ -42,7 +42,7 @@ final class ReadinessLatch {
         managerWait = Deadline.afterMillis(clock, MANAGER_WAIT_MILLIS);
     }
 
-    void answered( Readiness answer) {
+    void answered(Readiness answer) {
         if (asks()) {
             heardManager();
             verdict = answer;
@@ -52,7 +52,7 @@ final class ReadinessLatch {
     /** What is missing, as a sentence; empty if the server is ready. */
     String waitsFor() {
         Readiness latest = verdict;
-        boolean decidesAlone =  managerWait.isExpired(clock);
+        boolean decidesAlone = managerWait.isExpired(clock);
         // Only a server that has some replicas may outlive a refusal.
         Optional<ShardMap> map = maps.get().filter(known -> latest == null || hasAReplica(known));
         if (decidesAlone && map.filter(this::lacksNoReplicaOfMine).isPresent()) {

@@ -124,7 +124,6 @@ public record ServerConfig(
         }
     }
 
- 
     /** Creates the configuration from settings. */
     public static ServerConfig of(Config config) {
         return of(config, loops(config));

@@ -690,7 +690,7 @@ public final class ServerProcess implements AutoCloseable {
         }
 
         @Override
-        public void onReadiness( Readiness verdict) {
+        public void onReadiness(Readiness verdict) {
             readiness.answered(verdict);
         }
 

@@ -1,15 +1,12 @@
 package io.ringkv.server.raft;
 
-import java.util.function.LongConsumer;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.shardlog.EntryFormatException;
 import io.ringkv.shardlog.LogEntry;
 import io.ringkv.shardlog.LogFormat;
 import io.ringkv.shardlog.OperationCursor;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
+import java.util.function.LongConsumer;
 
 /**
  * Makes the replicas of a shard take their snapshots at the same log positions, so that each has the records that
@@ -84,10 +81,10 @@ final class CheckpointAgreement {
         }
         if (!isWaiting || now - requestedNanos >= REPEAT_NANOS) {
             requests.accept(appliedIndex);
-isWaiting = true;
+            isWaiting = true;
             requestedNanos = now;
         }
-        if ( now - neededSinceNanos < WAIT_NANOS) {
+        if (now - neededSinceNanos < WAIT_NANOS) {
             return false;
         }
         isWaiting = false;

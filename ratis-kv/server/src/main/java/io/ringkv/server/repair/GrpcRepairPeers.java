@@ -1,9 +1,7 @@
 package io.ringkv.server.repair;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.ringkv.common.Feature;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -65,7 +63,7 @@ public final class GrpcRepairPeers implements RepairPeers {
                                 question.toBuilder().setCopy(number).build(),
                                 number < reply.getIndexesCount() ? reply.getIndexes(number) : -1)));
             } catch (StatusRuntimeException unanswered) {
-// The repair uses the copies of the other peers.
+                // The repair uses the copies of the other peers.
             }
         }
         copies.sort(Comparator.comparingInt(copy -> copy.request.getCopy()));
@@ -91,7 +89,7 @@ public final class GrpcRepairPeers implements RepairPeers {
     public CompletableFuture<Boolean> haveSnapshot(long index) {
         ShardMap map = maps.current().orElse(null);
         CompletableFuture<Boolean> all = CompletableFuture.completedFuture(map != null);
-        if (map != null ) {
+        if (map != null) {
             ReadRecordsRequest firstByte = request(map).toBuilder()
                     .setSnapshot(ReadRecordsRequest.SnapshotRange.newBuilder()
                             .setIndex(index)
@@ -111,22 +109,22 @@ public final class GrpcRepairPeers implements RepairPeers {
         return RepairGrpc.newStub(channels.to(peer)).withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-@Override
-public void requestCheckpoint(ServerId leader, long afterIndex) {
-ShardMap map = maps.current().orElse(null);
-ServerRecord server = map == null ? null : map.server(leader);
-if (map == null || server == null) {
-return;
-}
-CheckpointRequest request = CheckpointRequest.newBuilder()
-.setClusterId(IdMessages.toBytes(map.cluster()))
-.setGroupId(IdMessages.toBytes(group))
-.setAfterIndex(afterIndex)
-.build();
-// The future takes any failure to open the channel, so that none reaches the state machine.
-var unused = CompletableFuture.completedFuture(server.peerAddress())
-.thenCompose(address -> Unary.call(stub(HostPort.parse(address))::requestCheckpoint, request));
-}
+    @Override
+    public void requestCheckpoint(ServerId leader, long afterIndex) {
+        ShardMap map = maps.current().orElse(null);
+        ServerRecord server = map == null ? null : map.server(leader);
+        if (map == null || server == null) {
+            return;
+        }
+        CheckpointRequest request = CheckpointRequest.newBuilder()
+                .setClusterId(IdMessages.toBytes(map.cluster()))
+                .setGroupId(IdMessages.toBytes(group))
+                .setAfterIndex(afterIndex)
+                .build();
+        // The future takes any failure to open the channel, so that none reaches the state machine.
+        var unused = CompletableFuture.completedFuture(server.peerAddress())
+                .thenCompose(address -> Unary.call(stub(HostPort.parse(address))::requestCheckpoint, request));
+    }
 
     /** After a forced recovery the map no longer has the group. Any server may then have its files. */
     private List<HostPort> peersIn(ShardMap map) {

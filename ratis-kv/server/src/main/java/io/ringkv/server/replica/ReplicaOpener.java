@@ -390,9 +390,9 @@ public final class ReplicaOpener {
             ServerId leader = replica.division().leaderHint();
             if (leader != null && !leader.equals(config.self())) {
                 peersOf(replica.group()).requestCheckpoint(leader, afterIndex);
-} else {
-replica.proposeCheckpoint(config.self(), afterIndex);
-}
+            } else {
+                replica.proposeCheckpoint(config.self(), afterIndex);
+            }
         }
 
         @Override

@@ -3,9 +3,6 @@ package io.ringkv.server.upkeep;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.concurrent.Futures;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardMap;
@@ -99,7 +96,9 @@ final class LeaseUpkeep {
         List<byte[]> page = hasRoom ? sweep.nextPage(shard) : List.of();
         page.forEach(entry -> lookUpLater(ExpiryIndex.leaseOf(entry), map));
         List.copyOf(owners.entrySet()).forEach(owner -> read(owner.getKey(), owner.getValue(), onEnded));
-        return page.size() == Limits.MAX_GET_KEYS ? CompletableFuture.completedFuture(NextRun.AT_ONCE) : NextRun.nothingDue();
+        return page.size() == Limits.MAX_GET_KEYS
+                ? CompletableFuture.completedFuture(NextRun.AT_ONCE)
+                : NextRun.nothingDue();
     }
 
     private void lookUpLater(ByteString lease, ShardMap map) {
@@ -153,7 +152,7 @@ final class LeaseUpkeep {
         if (owner.position != null && !result.getEndedComplete()) {
             sweep.request();
         }
-        owner.position =  result.getPosition();
+        owner.position = result.getPosition();
     }
 
     private void failed(Owner owner, List<ByteString> asked) {

@@ -50,5 +50,4 @@ final class ReadinessLatchTest {
 
         assertThat(latch.waitsFor()).contains("manager");
     }
-
 }

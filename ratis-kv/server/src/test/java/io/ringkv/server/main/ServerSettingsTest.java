@@ -91,7 +91,6 @@ final class ServerSettingsTest {
                 .isLessThanOrEqualTo(config.frontend().streamCreditBytes() / 4);
     }
 
-
     @Test
     void unknownSettingIsRefusedWithTheNearestOne() {
         ConfigLoader loader = new ConfigLoader(ServerSettings.all());

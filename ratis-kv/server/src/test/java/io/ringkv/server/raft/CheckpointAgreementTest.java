@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class CheckpointAgreementTest {
@@ -13,7 +12,7 @@ class CheckpointAgreementTest {
     private long nanos;
     private final List<Long> requests = new ArrayList<>();
 
-private final CheckpointAgreement agreement = new CheckpointAgreement(() -> nanos, requests::add);
+    private final CheckpointAgreement agreement = new CheckpointAgreement(() -> nanos, requests::add);
 
     @Test
     void staysAtTheAgreedPositionUntilTheLogHasGrownForAWhile() {

@@ -1,8 +1,5 @@
 package io.ringkv.server.replica;
 
-import io.ringkv.common.FeatureLevel;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static io.ringkv.server.replica.Hosts.await;
 import static io.ringkv.server.replica.Hosts.get;
 import static io.ringkv.server.replica.Hosts.group;
@@ -11,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.memory.MemoryBudget;
@@ -34,6 +32,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RatisReplicaHostIT {
     @TempDir
@@ -103,10 +103,10 @@ class RatisReplicaHostIT {
     }
 
     /** A snapshot is one file at levels 1 and 2, and a manifest with tables from level 3. */
-@ParameterizedTest
-@ValueSource(ints = {1, 3, FeatureLevel.HIGHEST})
-void bringsALaggingReplicaUpByASnapshot(int level) throws IOException {
-hosts.level = level;
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3, FeatureLevel.HIGHEST})
+    void bringsALaggingReplicaUpByASnapshot(int level) throws IOException {
+        hosts.level = level;
         hosts.schedule = new SnapshotSchedule(20, 1 << 30, 3_600_000);
         hosts.startAll(3);
         ShardReplica leader = hosts.create(1, 1, 2, 3);

@@ -1,7 +1,5 @@
 package io.ringkv.store.query;
 
-import io.ringkv.common.Feature;
-import io.ringkv.common.limit.Limits;
 import io.ringkv.rpc.DeletionStep;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.ShardHistory;
@@ -40,8 +38,7 @@ public final class HistoryPins {
         pins.sort(Comparator.comparingLong(ShardHistory.Pin::getRevision));
         return ShardHistory.newBuilder()
                 .setRoomBytes(HistoryLog.roomBytes(control))
-                .setUndoRoomBytes(
-                         control.getRoomBytes())
+                .setUndoRoomBytes(control.getRoomBytes())
                 .addAllPins(pins.subList(0, Math.min(PINS_LISTED, pins.size())))
                 .setPinCount(pins.size());
     }

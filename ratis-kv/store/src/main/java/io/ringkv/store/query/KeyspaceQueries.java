@@ -3,7 +3,6 @@ package io.ringkv.store.query;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
@@ -368,7 +367,7 @@ public final class KeyspaceQueries {
                             keyspace.hasMirror() && keyspace.getState() == KeyspaceRecord.State.OPEN
                                     ? lease.getTtlMillis()
                                     : lease.getDeadlineMillis() - now),
-                     lease.getOwner()));
+                    lease.getOwner()));
         }
     }
 }

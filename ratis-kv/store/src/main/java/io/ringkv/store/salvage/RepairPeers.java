@@ -25,9 +25,10 @@ public interface RepairPeers {
     Offer ask() throws IOException;
 
     /**
-     * Asks the leader to log a checkpoint, unless its log has one after this index. Does not block, and the request may be lost.
+     * Asks the leader to log a checkpoint, unless its log has one after this index. Does not block, and the request may
+     * be lost.
      */
-default void requestCheckpoint(ServerId leader, long afterIndex) {}
+    default void requestCheckpoint(ServerId leader, long afterIndex) {}
 
     /**
      * Whether all peers have a snapshot at a log index, so that none needs an earlier one. False if one does not

@@ -111,29 +111,31 @@ public final class Instructions {
     static Instruction of(ClusterState state, ManagedShard shard, long operation, OperationAction.Instruct act) {
         Instruction.Builder message = about(shard).setReplicaEpoch(act.epoch()).setOperation(operation);
         switch (act.instruction()) {
-case ReplicaInstruction.TransferLeader transfer -> message.setTransferLeader(
-                    TransferLeader.newBuilder().setTarget(transfer.target().value()));
-case ReplicaInstruction.Fence() -> message.setFence(FenceShard.getDefaultInstance());
-case ReplicaInstruction.Prepare prepare -> message.setPrepare(PrepareReplica.newBuilder()
-                    .setTermFloor(prepare.termFloor())
-                    .setConfigurationIndex(prepare.configurationIndex())
-                    .setRange(ShardMapMessages.toMessage(shard.record().range()))
-                    .setRangeEpoch(shard.record().rangeEpoch())
-                    .setLevel(shard.level()));
-case ReplicaInstruction.AddVoter add -> {
-            AddVoter.Builder addition = AddVoter.newBuilder().setVoter(voter(state, add.voter()));
-            add.expected().forEach(voter -> addition.addExpectedVoters(voter.value()));
-            message.setAddVoter(addition);
-}
-case ReplicaInstruction.RemoveVoter remove -> {
-            RemoveVoter.Builder removal =
-                    RemoveVoter.newBuilder().setVoter(remove.voter().value());
-            remove.expected().forEach(voter -> removal.addExpectedVoters(voter.value()));
-            message.setRemoveVoter(removal);
-}
-case ReplicaInstruction.BeginSplit begin -> message.setSplit(SplitMessages.toMessage(begin.split()));
-case ReplicaInstruction.EndStaging() -> message.setEndStaging(EndStaging.getDefaultInstance());
-}
+            case ReplicaInstruction.TransferLeader transfer ->
+                message.setTransferLeader(
+                        TransferLeader.newBuilder().setTarget(transfer.target().value()));
+            case ReplicaInstruction.Fence() -> message.setFence(FenceShard.getDefaultInstance());
+            case ReplicaInstruction.Prepare prepare ->
+                message.setPrepare(PrepareReplica.newBuilder()
+                        .setTermFloor(prepare.termFloor())
+                        .setConfigurationIndex(prepare.configurationIndex())
+                        .setRange(ShardMapMessages.toMessage(shard.record().range()))
+                        .setRangeEpoch(shard.record().rangeEpoch())
+                        .setLevel(shard.level()));
+            case ReplicaInstruction.AddVoter add -> {
+                AddVoter.Builder addition = AddVoter.newBuilder().setVoter(voter(state, add.voter()));
+                add.expected().forEach(voter -> addition.addExpectedVoters(voter.value()));
+                message.setAddVoter(addition);
+            }
+            case ReplicaInstruction.RemoveVoter remove -> {
+                RemoveVoter.Builder removal =
+                        RemoveVoter.newBuilder().setVoter(remove.voter().value());
+                remove.expected().forEach(voter -> removal.addExpectedVoters(voter.value()));
+                message.setRemoveVoter(removal);
+            }
+            case ReplicaInstruction.BeginSplit begin -> message.setSplit(SplitMessages.toMessage(begin.split()));
+            case ReplicaInstruction.EndStaging() -> message.setEndStaging(EndStaging.getDefaultInstance());
+        }
         return message.build();
     }
 

@@ -131,14 +131,17 @@ public final class OperationController {
             return;
         }
         switch (next(operation)) {
-case OperationAction.Advance advance -> proposals.propose(subject(operation), new AdvanceOperation(number, operation.changes(), advance.facts()));
-case OperationAction.Undo undo -> proposals.propose(
-                    subject(operation),
-                    new UndoOperation(number, operation.changes(), undo.goal(), undo.cause(), undo.epochSeen()));
-case OperationAction.Wait _, OperationAction.Instruct _ -> {
-// Nothing is logged. A server gets its instructions with the replies to its heartbeats.
-}
-}
+            case OperationAction.Advance advance ->
+                proposals.propose(
+                        subject(operation), new AdvanceOperation(number, operation.changes(), advance.facts()));
+            case OperationAction.Undo undo ->
+                proposals.propose(
+                        subject(operation),
+                        new UndoOperation(number, operation.changes(), undo.goal(), undo.cause(), undo.epochSeen()));
+            case OperationAction.Wait _, OperationAction.Instruct _ -> {
+                // Nothing is logged. A server gets its instructions with the replies to its heartbeats.
+            }
+        }
     }
 
     private static String subject(Operation operation) {

@@ -6,9 +6,8 @@ import io.ringkv.common.shardmap.ManagerRecord;
 /** The leader's next action in a membership change. */
 public sealed interface RosterAction {
 
-/** A call to another manager or to Raft, which the controller repeats only after a pause. */
-sealed interface Request extends RosterAction {}
-
+    /** A call to another manager or to Raft, which the controller repeats only after a pause. */
+    sealed interface Request extends RosterAction {}
 
     /**
      * Nothing.

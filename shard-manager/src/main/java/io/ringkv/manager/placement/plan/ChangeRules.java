@@ -26,24 +26,25 @@ public final class ChangeRules {
 
     private ChangeRules() {}
 
-/**
- * Why the change is impossible, one sentence each with what would help; empty if it is possible as far as can be
- * said without trying. A {@link Plan} tries.
- */
-public static List<String> refusals(PlacementView view, PlannedChange change) {
-return switch (change) {
-case PlannedChange.Nothing() -> List.of();
-case PlannedChange.Join join -> join.servers().stream()
-.filter(server -> find(view, server.server()) != null)
-.map(server -> "Server " + server.label() + " already belongs to the cluster.")
-.toList();
-case PlannedChange.Drain drain -> refusalsOfDrain(view, drain.server());
-case PlannedChange.Remove remove -> refusalsOfRemove(view, remove);
-case PlannedChange.Maintenance maintenance -> refusalOfUnknown(view, maintenance.server());
-case PlannedChange.Rezone rezone -> refusalOfUnknown(view, rezone.server());
-case PlannedChange.Replication replication -> refusalsOfReplication(view, replication.replicationFactor());
-};
-}
+    /**
+     * Why the change is impossible, one sentence each with what would help; empty if it is possible as far as can be
+     * said without trying. A {@link Plan} tries.
+     */
+    public static List<String> refusals(PlacementView view, PlannedChange change) {
+        return switch (change) {
+            case PlannedChange.Nothing() -> List.of();
+            case PlannedChange.Join join ->
+                join.servers().stream()
+                        .filter(server -> find(view, server.server()) != null)
+                        .map(server -> "Server " + server.label() + " already belongs to the cluster.")
+                        .toList();
+            case PlannedChange.Drain drain -> refusalsOfDrain(view, drain.server());
+            case PlannedChange.Remove remove -> refusalsOfRemove(view, remove);
+            case PlannedChange.Maintenance maintenance -> refusalOfUnknown(view, maintenance.server());
+            case PlannedChange.Rezone rezone -> refusalOfUnknown(view, rezone.server());
+            case PlannedChange.Replication replication -> refusalsOfReplication(view, replication.replicationFactor());
+        };
+    }
 
     /** Warnings about the change, one sentence each. Only for a change that is not refused. */
     public static List<String> warnings(PlacementView view, PlannedChange change) {
@@ -80,19 +81,21 @@ case PlannedChange.Replication replication -> refusalsOfReplication(view, replic
      */
     public static PlacementView apply(PlacementView view, PlannedChange change) {
         return switch (change) {
-case PlannedChange.Nothing() -> view;
-case PlannedChange.Join join -> {
-List<ServerView> servers = new ArrayList<>(view.servers());
-servers.addAll(join.servers());
-yield view.withServers(servers);
-}
-case PlannedChange.Drain drain -> with(view, drain.server(), ChangeRules::drained);
-case PlannedChange.Remove remove -> with(view, remove.server(), server -> server.withState(ServerState.REMOVED));
-case PlannedChange.Maintenance maintenance -> with(view, maintenance.server(), server -> server.withMaintenance(maintenance.isOn()));
-case PlannedChange.Rezone rezone -> with(view, rezone.server(), server -> server.withZone(rezone.zone()));
-case PlannedChange.Replication replication -> view.withReplicationFactor(replication.replicationFactor());
-};
-}
+            case PlannedChange.Nothing() -> view;
+            case PlannedChange.Join join -> {
+                List<ServerView> servers = new ArrayList<>(view.servers());
+                servers.addAll(join.servers());
+                yield view.withServers(servers);
+            }
+            case PlannedChange.Drain drain -> with(view, drain.server(), ChangeRules::drained);
+            case PlannedChange.Remove remove ->
+                with(view, remove.server(), server -> server.withState(ServerState.REMOVED));
+            case PlannedChange.Maintenance maintenance ->
+                with(view, maintenance.server(), server -> server.withMaintenance(maintenance.isOn()));
+            case PlannedChange.Rezone rezone -> with(view, rezone.server(), server -> server.withZone(rezone.zone()));
+            case PlannedChange.Replication replication -> view.withReplicationFactor(replication.replicationFactor());
+        };
+    }
 
     /** One that is DOWN stays so: it has nothing to hand over, and what it had is replaced from others. */
     private static ServerView drained(ServerView server) {

@@ -4,34 +4,20 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.ringkv.client.Keyspaces;
 import io.ringkv.client.backup.BackupWriter;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.common.Feature;
 import io.ringkv.common.shardmap.ShardMap;
-import io.ringkv.rpc.AccessChange;
-import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DeletedKeyspace;
-import io.ringkv.rpc.KeyspaceAdminOp;
-import io.ringkv.rpc.support.KeyspaceRules;
-import io.ringkv.rpc.support.Passwords;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** No access outlives its keyspace through a backup from below feature level 7. */
 final class OldBackupTenantsIT extends TenantsWithCertificates {
-
-
-
-
 
     private void backUpAtLevel6(Path backup) {
         ShardMap map = Shards.of(cluster.client()).map();
@@ -92,5 +78,4 @@ final class OldBackupTenantsIT extends TenantsWithCertificates {
                 .hasSize(2)
                 .noneMatch(DeletedKeyspace::getAccepted);
     }
-
 }

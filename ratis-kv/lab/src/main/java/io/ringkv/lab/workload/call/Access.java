@@ -7,7 +7,6 @@ import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.Snapshot;
 import io.ringkv.client.WriteOptions;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.testing.lab.history.Datum;
@@ -85,7 +84,6 @@ public final class Access {
     public void alongside(WorkloadCall call) {
         secondCaller.accept(call);
     }
-
 
     /** Reads keys one after the other from a snapshot of them. */
     public List<Optional<Bytes>> readSnapshot(List<Bytes> keys) {

@@ -166,16 +166,18 @@ final class StoreRead {
             if (read.body().keyCount() == 1) {
                 checkLock(read, InternalKey.data(read.body().key(0)));
             }
-        return;
-}
-switch (parsed.message()) {
-case VersionsOp versions -> checkLock(read, InternalKey.data(versions.getKey()));
-case AwaitLockOp await -> checkLock(read, InternalKey.data(await.getKey()));
-case ChangesOp changes when changes.getFromNow() || changes.getConfirm() -> KeyFilter.of(changes).forEach(filter -> checkEarlierLocks(read, filter.span()));
-case DeletionsOp deletions -> checkEarlierLocks(read, Span.of(deletions.getSpan()));
-case CountOp count when !count.hasRevision() -> checkEarlierLocks(read, Span.of(count.getSpan()));
-default -> {}
-}
+            return;
+        }
+        switch (parsed.message()) {
+            case VersionsOp versions -> checkLock(read, InternalKey.data(versions.getKey()));
+            case AwaitLockOp await -> checkLock(read, InternalKey.data(await.getKey()));
+            case ChangesOp changes
+            when changes.getFromNow() || changes.getConfirm() ->
+                KeyFilter.of(changes).forEach(filter -> checkEarlierLocks(read, filter.span()));
+            case DeletionsOp deletions -> checkEarlierLocks(read, Span.of(deletions.getSpan()));
+            case CountOp count when !count.hasRevision() -> checkEarlierLocks(read, Span.of(count.getSpan()));
+            default -> {}
+        }
     }
 
     /** Ignores the parts that were prepared after the read began, so that a stream of transactions cannot starve it. */
@@ -220,55 +222,71 @@ default -> {}
                 };
     }
 
-private static Function<ShardView, QueryResult> queryOf(Message operation, ReadRequest read, DiskWatch disk) {
-return switch (operation) {
-case CountOp count -> view -> CountQueries.count(view, count);
-case ChangesOp changes when changes.getFromNow() -> view -> HistoryQueries.start(view, changes, read.replica().shardTimeMillis());
-case ChangesOp changes -> view -> HistoryQueries.changes(view, changes, read.watchedRevision, read.replica().wallClock().millis());
-case DeletionsOp deletions -> deletionsQuery(deletions, read, disk);
-case AwaitLockOp await -> lockQuery(await, read);
-case ScanAtOp scan when read.exchange().type() == OperationType.OPERATION_TYPE_SCAN_LOADED -> view -> HistoryQueries.scanAt(view, scan.toBuilder().setRevision(view.meta().revision()).build(), read.body().scan().range());
-case ScanAtOp scan -> view -> HistoryQueries.scanAt(view, scan, read.body().scan().range());
-case VersionsOp versions -> view -> HistoryQueries.versions(view, versions);
-case LeasesOp leases -> leasesQuery(leases, read);
-case KeyspaceReadOp keyspace -> keyspaceQuery(keyspace, read);
-// The generated message types cannot be sealed.
-default -> throw new IllegalArgumentException("not a read: " + operation.getClass().getSimpleName());
-};
-}
+    private static Function<ShardView, QueryResult> queryOf(Message operation, ReadRequest read, DiskWatch disk) {
+        return switch (operation) {
+            case CountOp count -> view -> CountQueries.count(view, count);
+            case ChangesOp changes
+            when changes.getFromNow() ->
+                view -> HistoryQueries.start(view, changes, read.replica().shardTimeMillis());
+            case ChangesOp changes ->
+                view -> HistoryQueries.changes(
+                        view,
+                        changes,
+                        read.watchedRevision,
+                        read.replica().wallClock().millis());
+            case DeletionsOp deletions -> deletionsQuery(deletions, read, disk);
+            case AwaitLockOp await -> lockQuery(await, read);
+            case ScanAtOp scan
+            when read.exchange().type() == OperationType.OPERATION_TYPE_SCAN_LOADED ->
+                view -> HistoryQueries.scanAt(
+                        view,
+                        scan.toBuilder().setRevision(view.meta().revision()).build(),
+                        read.body().scan().range());
+            case ScanAtOp scan ->
+                view -> HistoryQueries.scanAt(view, scan, read.body().scan().range());
+            case VersionsOp versions -> view -> HistoryQueries.versions(view, versions);
+            case LeasesOp leases -> leasesQuery(leases, read);
+            case KeyspaceReadOp keyspace -> keyspaceQuery(keyspace, read);
+            // The generated message types cannot be sealed.
+            default ->
+                throw new IllegalArgumentException(
+                        "not a read: " + operation.getClass().getSimpleName());
+        };
+    }
 
-private static Function<ShardView, QueryResult> leasesQuery(LeasesOp leases, ReadRequest read) {
-if (leases.getAttachedKeys()) {
-return view -> ExpiryQueries.attachedKeys(view, leases, key -> read.exchange().rights().mayRead(key, 0, key.length));
-}
-long now = read.replica().shardTimeMillis();
-long term = read.replica().serving() ? read.replica().termIfRunning() : 0;
-return view -> ExpiryQueries.leases(view, leases, now, term, id -> Ownership.mayUse(read.exchange().rights(), id));
-}
+    private static Function<ShardView, QueryResult> leasesQuery(LeasesOp leases, ReadRequest read) {
+        if (leases.getAttachedKeys()) {
+            return view -> ExpiryQueries.attachedKeys(
+                    view, leases, key -> read.exchange().rights().mayRead(key, 0, key.length));
+        }
+        long now = read.replica().shardTimeMillis();
+        long term = read.replica().serving() ? read.replica().termIfRunning() : 0;
+        return view -> ExpiryQueries.leases(
+                view, leases, now, term, id -> Ownership.mayUse(read.exchange().rights(), id));
+    }
 
-private static Function<ShardView, QueryResult> keyspaceQuery(KeyspaceReadOp keyspace, ReadRequest read) {
-long now = read.replica().shardTimeMillis();
-KeyspaceActivity activity = read.replica().keyspaces();
-            if (keyspace.hasList() && keyspace.hasSince() && activity != null) {
-                return view -> revisions(view, keyspace, activity, read);
+    private static Function<ShardView, QueryResult> keyspaceQuery(KeyspaceReadOp keyspace, ReadRequest read) {
+        long now = read.replica().shardTimeMillis();
+        KeyspaceActivity activity = read.replica().keyspaces();
+        if (keyspace.hasList() && keyspace.hasSince() && activity != null) {
+            return view -> revisions(view, keyspace, activity, read);
+        }
+        LoadSample load = read.replica().load();
+        if (keyspace.getReserveMicros() > 0 && load != null) {
+            if (read.reservedWaitMillis < 0) {
+                read.reservedWaitMillis = load.schedule().reserve(keyspace.getName(), keyspace.getReserveMicros(), now);
             }
-            LoadSample load = read.replica().load();
-            if (keyspace.getReserveMicros() > 0 && load != null) {
-                if (read.reservedWaitMillis < 0) {
-                    read.reservedWaitMillis =
-                            load.schedule().reserve(keyspace.getName(), keyspace.getReserveMicros(), now);
-                }
-                return view -> QueryResult.of(
-                        view.meta().revision(), KeyspacePage.newBuilder().setWaitMillis(read.reservedWaitMillis));
-            }
-            return view -> {
-                read.awaitedKeyspace =
-                        keyspace.getChanges().getWait() && KeyspaceQueries.isUnchanged(view.summary(), keyspace)
-                                ? keyspace
-                                : null;
-                return KeyspaceQueries.read(view, keyspace, now);
-            };
-}
+            return view -> QueryResult.of(
+                    view.meta().revision(), KeyspacePage.newBuilder().setWaitMillis(read.reservedWaitMillis));
+        }
+        return view -> {
+            read.awaitedKeyspace =
+                    keyspace.getChanges().getWait() && KeyspaceQueries.isUnchanged(view.summary(), keyspace)
+                            ? keyspace
+                            : null;
+            return KeyspaceQueries.read(view, keyspace, now);
+        };
+    }
 
     private static QueryResult revisions(
             ShardView view, KeyspaceReadOp list, KeyspaceActivity activity, ReadRequest read) {

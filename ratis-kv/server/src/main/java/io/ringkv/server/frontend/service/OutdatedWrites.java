@@ -1,10 +1,10 @@
 package io.ringkv.server.frontend.service;
 
-import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.server.frontend.codec.MessageBody;
+import io.ringkv.server.frontend.codec.Refusal;
 import io.ringkv.shard.txn.RangeDeletion;
 import org.jspecify.annotations.Nullable;
 

@@ -236,8 +236,7 @@ final class RequestDispatcher {
         return turns.start(
                 exchange,
                 body,
-                new WriteRequest(exchange, operation, body, batchers.of(replica), leases, context)
-                        ::start);
+                new WriteRequest(exchange, operation, body, batchers.of(replica), leases, context)::start);
     }
 
     private @Nullable Refusal checkSessions(Exchange exchange, Opcode type, ShardReplica replica, Rights rights) {

@@ -7,15 +7,11 @@ import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.OnBehalfOf;
-import io.ringkv.rpc.OperationType;
-import io.ringkv.rpc.SpanCheck;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.shard.OperationOutcome;
-import io.ringkv.shard.txn.RangeDeletion;
 import java.util.OptionalLong;
-import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Reports bulk deletions to the audit log. The shard that commits a transaction reports all of it. */
@@ -31,9 +27,9 @@ final class DeletionAudit {
         BulkDelete deletion = body.deletion();
         if (deletion == null) {
             return;
-}
-OnBehalfOf sender = exchange.request().onBehalfOf;
-if (body.message() instanceof DeleteRangeOp) {
+        }
+        OnBehalfOf sender = exchange.request().onBehalfOf;
+        if (body.message() instanceof DeleteRangeOp) {
             caller.auditDeletionStep(
                     sender,
                     deletion.getId(),
@@ -51,7 +47,6 @@ if (body.message() instanceof DeleteRangeOp) {
             }
         }
     }
-
 
     private static String resultOf(Exchange exchange, @Nullable OperationOutcome outcome) {
         if (outcome == null) {

@@ -1,12 +1,10 @@
 package io.ringkv.server.frontend.write;
 
-import com.google.common.hash.Hashing;
 import com.google.protobuf.Message;
 import io.ringkv.auth.Caller;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.Opcode;
-import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.BulkDelete;
 import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.KeyspaceAdminOp;
@@ -17,10 +15,8 @@ import io.ringkv.rpc.TxnOp;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.access.Ownership;
 import io.ringkv.server.frontend.codec.MessageBody;
-import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.shard.ShardMeta;
 import io.ringkv.store.disk.DiskWatch;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,5 +67,4 @@ public final class LeaderFields {
                 ? prepare.toBuilder().setDeletion(vouched).build()
                 : ((TxnOp) message).toBuilder().setDeletion(vouched).build();
     }
-
 }

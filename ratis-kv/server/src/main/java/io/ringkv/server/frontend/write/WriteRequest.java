@@ -9,8 +9,6 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.PrepareOp;
-import io.ringkv.rpc.TxnOp;
-import io.ringkv.rpc.TxnPart;
 import io.ringkv.server.batch.PendingWrite;
 import io.ringkv.server.batch.ReplyTarget;
 import io.ringkv.server.batch.ShardBatcher;
@@ -43,7 +41,6 @@ import org.jspecify.annotations.Nullable;
 public final class WriteRequest {
     static final Refusal STILL_LOCKED =
             Refusal.of(ErrorCode.LOCKED, "Other requests have a key of this one, or are ahead of it in the queue");
-
 
     private final Exchange exchange;
     private final WriteOperation operation;
@@ -82,9 +79,8 @@ public final class WriteRequest {
 
     private void checkLeases(Runnable ifValid, Runnable ifRefused) {
         MessageBody parsed = body.parsed();
-        CompletableFuture<ErrorCode> checked = parsed == null 
-                ? null
-                : leases.start(parsed, batcher.replica().reader());
+        CompletableFuture<ErrorCode> checked =
+                parsed == null ? null : leases.start(parsed, batcher.replica().reader());
         if (checked == null) {
             ifValid.run();
             return;
@@ -163,8 +159,7 @@ public final class WriteRequest {
                     ByteString.copyFrom(operation.frame(), operation.bodyOffset(), operation.bodyLength()));
         }
         batcher.offer(new Proposal(
-                 operation.replacedBy(Opcode.REJECT, rejection.build().toByteArray()),
-                () -> {}));
+                operation.replacedBy(Opcode.REJECT, rejection.build().toByteArray()), () -> {}));
     }
 
     private void refuseNow(Refusal refusal) {
