@@ -1,5 +1,5 @@
 # Stands in for the kubelet: runs each scheduled pod from the image, in its own network, mount and PID namespaces, as its user,
-# with a read-only root, and with its variables, volumes and probes. Every image name means that one image, but in ringkv:0.6,
+# with a read-only root, and with its variables, volumes and probes. Every image name means that one image, but in ringkv:0.7,
 # the distribution "former" takes the place of RingKV. Source this file; it uses work, image, former, api, tick and the bridge "pods".
 #
 # With pretend=yes, only the pods that call Kubernetes run. Other jobs succeed at once, and add their names to the file "jobs".
@@ -61,7 +61,7 @@ make_root() { # directory of the pod; uses its variables
   cp -a "$image/root"/{bin,lib*,etc} "$root"
   ln -f "$work/hosts" "$root/etc/hosts"
   for path in opt usr var/cache; do echo "${image// /\\040}/root/$path $root/$path none bind,ro"; done >"$1/fstab"
-  [ "$tag" != ringkv:0.6 ] || echo "${former// /\\040} $root/usr/lib/ringkv none bind,ro" >>"$1/fstab"
+  [ "$tag" != ringkv:0.7 ] || echo "${former// /\\040} $root/usr/lib/ringkv none bind,ro" >>"$1/fstab"
   printf '%s %s none rbind\n' /dev "$root/dev" /proc "$root/proc" >>"$1/fstab"
   for mount in "${mounts[@]}"; do
     IFS=: read -r path secret claim <<<"$mount"

@@ -88,7 +88,7 @@ updater:
   enabled: true
   # Without the updater, NAME-observer reads the StatefulSet, so that --wait still waits for the nodes.
   observe: true
-  # Empty means `image`. It must be of release 0.7 or later, so set it while the nodes run an older one.
+  # Empty means `image`.
   image: ""
 
 rbac:

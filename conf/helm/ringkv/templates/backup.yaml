@@ -56,7 +56,7 @@ spec:
     {{- include "ringkv.toolPod" (dict "root" . "name" "backup" "kind" "backup" "certificate" "backup" "restartPolicy" "Always" "mountsBackup" true) | nindent 4 }}
 {{- end }}
 {{- $isUsed := include "ringkv.usesBackupClaim" . }}
-{{- /* Offline, an unused claim stays among the objects. That of an older chart lacks the annotations, and Flux would prune it before a job adds them. */}}
+{{- /* Offline, an unused claim stays among the objects. Otherwise `kubectl apply --prune` would delete it with the backups. */}}
 {{- if or $isUsed (and (include "ringkv.isOffline" .) (not .Values.backup.existingClaim)) }}
 {{- $claim := include "ringkv.backupClaim" . | fromYaml }}
 {{- /* With Replace and Force, Argo CD deletes each object that it applies. So it skips this one, which the job NAME-check applies. */}}

@@ -99,16 +99,6 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {app: {{ $name }}}
-{{- $strategies := list "{type: OnDelete, rollingUpdate: null}" }}
-{{- /*
-Kubernetes has added rollingUpdate to the StatefulSet of the 0.5 chart, and refuses OnDelete beside it. A server-side apply deletes only
-fields that it has set before. So that one upgrade applies the StatefulSet twice, first with a partition that holds back every pod.
-*/}}
-{{- if include "ringkv.live" . | fromJson | dig "spec" "updateStrategy" "rollingUpdate" "" }}
-{{- $strategies = prepend $strategies "{type: RollingUpdate, rollingUpdate: {partition: 1000000}}" }}
-{{- end }}
-{{- range $strategy := $strategies }}
-{{- with $ }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -136,7 +126,7 @@ spec:
   # The cluster forms only when the first three pods run.
   podManagementPolicy: Parallel
   # A RollingUpdate would ignore the disruption budget. The deployment {{ $name }}-updater replaces the pods.
-  updateStrategy: {{ $strategy }}
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   minReadySeconds: 30
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
   selector:
@@ -148,5 +138,3 @@ spec:
         name: {{ include "ringkv.claimName" . }}
       spec:
         {{- include "ringkv.claim" .Values.storage | nindent 8 }}
-{{- end }}
-{{- end }}

@@ -29,17 +29,14 @@ retries an installation keeps the job and waits for it.
 {{- if and .Values.restore.directory (or .Release.IsInstall (not (include "ringkv.isOffline" .))) }}yes{{ end }}
 {{- else }}
 {{- $job := lookup "batch/v1" "Job" .Release.Namespace (print $live.metadata.name "-restore") }}
-{{- /* The chart of 0.6 has only the job. */}}
-{{- if and (or $job (dig "metadata" "annotations" "ringkv.io/restoring" "" $live)) (not (dig "status" "succeeded" 0 $job)) }}yes{{ end }}
+{{- if and (dig "metadata" "annotations" "ringkv.io/restoring" "" $live) (not (dig "status" "succeeded" 0 $job)) }}yes{{ end }}
 {{- end }}
 {{- end }}
 
 {{- $isRestoring := include "ringkv.isRestoring" . }}
 {{- with include "ringkv.live" . | fromJson }}
 {{- $directory := $.Values.restore.directory }}
-{{- /* The chart of 0.6 has not recorded the directory. */}}
-{{- $joins := toJson (first .spec.template.spec.containers).args | contains "\"--join=" }}
-{{- $source := dig "metadata" "annotations" "ringkv.io/restore" (ternary $directory "" $joins) . }}
+{{- $source := dig "metadata" "annotations" "ringkv.io/restore" "" . }}
 {{- if and $isRestoring (or $.Values.backup.enabled (ne $directory $source)) }}
 {{- fail (printf "The restore has not ended; see kubectl logs job/%s-restore. Until then, keep restore.directory=%s,backup.enabled=false" .metadata.name $source) }}
 {{- else if and $directory (ne $directory $source) }}

@@ -45,8 +45,8 @@ final class ImageIT {
     @Test
     @Tag("soak")
     @Timeout(value = 1, unit = TimeUnit.HOURS)
-    void noWriteIsLostInAnUpgradeFrom06AndItsRollback() throws InterruptedException {
-        passes("faults/helm-chart from-06");
+    void noWriteIsLostInAnUpgradeFrom07AndItsRollback() throws InterruptedException {
+        passes("faults/helm-chart from-07");
     }
 
     @Test
