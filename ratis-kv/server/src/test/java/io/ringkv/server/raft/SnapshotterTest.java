@@ -287,7 +287,9 @@ class SnapshotterTest {
         return new StoreStatus(FeatureLevel.HIGHEST, dataBytes, true, replacedBytes, Long.MAX_VALUE, false);
     }
 
-    /** A replica that gets each checkpoint at the index for which it asks, and whose engine writes empty files at once. */
+    /**
+     * A replica that gets each checkpoint at the index for which it asks, and whose engine writes empty files at once.
+     */
     private final class Member implements Snapshotter.Peers {
         final Path group;
         final Snapshotter snapshotter;
@@ -301,7 +303,7 @@ class SnapshotterTest {
 
         private StoreStatus status = LARGE;
         private long index;
-private boolean hasRequested;
+        private boolean hasRequested;
 
         Member(String name) throws Exception {
             group = root.resolve(name);
@@ -338,8 +340,8 @@ private boolean hasRequested;
 
         @Override
         public void requestCheckpoint(long afterIndex) {
-hasRequested = true;
-}
+            hasRequested = true;
+        }
 
         @Override
         public CompletableFuture<Boolean> peersHaveSnapshot(long at) {
@@ -362,12 +364,12 @@ hasRequested = true;
                     group,
                     new SnapshotProgress.Replica(false, sends, false),
                     () -> snapshotter.poll(progress.isUrgent()));
-if (hasRequested) {
-hasRequested = false;
-snapshotter.reachedCheckpoint(index);
-poll(store, sends);
-}
-}
+            if (hasRequested) {
+                hasRequested = false;
+                snapshotter.reachedCheckpoint(index);
+                poll(store, sends);
+            }
+        }
 
         long replayed() {
             return index - (taken.isEmpty() ? 0 : taken.get(taken.size() - 1));

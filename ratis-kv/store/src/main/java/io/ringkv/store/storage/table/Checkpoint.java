@@ -52,11 +52,6 @@ public record Checkpoint(
         return contents.header().position();
     }
 
-    /** Whether a manifest of this state may use only a part of a table, which release 0.3 could not read. */
-    boolean hasSlices() {
-        return Feature.TABLE_SLICES.isActive(contents.meta().level());
-    }
-
     /** Whether a snapshot of this state may be a manifest with tables, which release 0.2 could not read. */
     public boolean allowsTablesInSnapshots() {
         return Feature.LINKED_SNAPSHOTS.isActive(contents.meta().level());
@@ -73,7 +68,6 @@ public record Checkpoint(
         tables.forEach(table -> positions.put(table, positions.size()));
         List<TableList.Range> slices = runs.stream()
                 .flatMap(run -> run.slices().stream())
-                .filter(slice -> hasSlices())
                 .map(slice -> new TableList.Range(
                         Objects.requireNonNull(positions.get(slice.table())),
                         slice.range().from(),

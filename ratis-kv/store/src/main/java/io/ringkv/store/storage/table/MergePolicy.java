@@ -9,14 +9,13 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
  * Decides which key range of which runs to merge; see ADR 18. It serves two goals: garbage takes a bounded part of the
  * disk and of a scan, and a read has few runs to ask. Runs are listed from the newest to the oldest. Pure.
  */
-sealed class MergePolicy {
+final class MergePolicy {
     /** A scan reads from every run, and a get asks a filter of each. */
     static final int RUNS_MAX = 8;
 
@@ -162,35 +161,28 @@ sealed class MergePolicy {
                         runs.get(place.run).slices().get(place.slice).range()));
     }
 
-    final boolean isWasteful(Layout layout) {
+    boolean isWasteful(Layout layout) {
         long garbage = garbageBytes(layout.runs, layout.liveBytes);
+        // Even on a full disk, garbage of a sixteenth of the data is left.
         // The size of the files beyond their records is worth a rewrite only in a small shard.
         long overhead = layout.liveBytes < tableBytesMin ? (layout.runs.size() - 1) * smallBytes : 0;
         return layout.eagerly
-                ? garbage + overhead > eagerGarbageMax(layout.liveBytes)
+                ? garbage + overhead > layout.liveBytes / 16
                 : garbage > layout.liveBytes / 2 + tableBytesMin;
     }
 
-    /** The garbage that is left even on a full disk. */
-    long eagerGarbageMax(long liveBytes) {
-        return liveBytes / 16;
-    }
-
-    /** The free space that a merge needs. */
-    final long roomFor(Merge merge, List<Run> runs) {
+    /**
+     * The free space that a merge needs. A table takes its space until the merge has passed its last key, so at worst
+     * one table of each run is on the disk twice.
+     */
+    long roomFor(Merge merge, List<Run> runs) {
         return runs.stream()
                 .filter(merge::rewrites)
-                .mapToLong(run -> roomForRun(run.overlapping(merge.range)
-                        .mapToLong(slice -> slice.table().usefulBytes())))
+                .mapToLong(run -> run.overlapping(merge.range)
+                        .mapToLong(slice -> slice.table().usefulBytes())
+                        .max()
+                        .orElse(0))
                 .sum();
-    }
-
-    /**
-     * A table takes its space until the merge has passed its last key, so at worst one table of each run is on the disk
-     * twice.
-     */
-    long roomForRun(LongStream tableBytes) {
-        return tableBytes.max().orElse(0);
     }
 
     /** The key before which the next step of a merge ends at the latest. */
@@ -200,11 +192,6 @@ sealed class MergePolicy {
                 .findFirst()
                 .map(slice -> slice.range().from())
                 .orElse(merge.range.end());
-    }
-
-    /** Whether a step of a merge writes only one table. */
-    boolean endsStepAtFullTable() {
-        return true;
     }
 
     private static long garbageBytes(List<Run> runs, long liveBytes) {
@@ -344,53 +331,5 @@ sealed class MergePolicy {
     /** Whether the deletions since the last flush are worth a flush, without which no merge can free their space. */
     boolean hasShrunk(long flushedLiveBytes, long liveBytes, boolean eagerly) {
         return flushedLiveBytes - liveBytes > tableBytesMin + liveBytes / (eagerly ? 16 : 4);
-    }
-
-    /**
-     * The policy below feature level 4, where release 0.3 must be able to read the manifests, so they have no slices. A
-     * merge takes whole runs in one step, which is too long for a writer to wait for.
-     */
-    static final class LegacyWholeRunPolicy extends MergePolicy {
-        LegacyWholeRunPolicy(long tableBytesMax) {
-            super(tableBytesMax, TableFormat.PLAIN);
-        }
-
-        @Override
-        List<Merge> due(Layout layout) {
-            return Stream.concat(
-                            isWasteful(layout) ? Stream.of(layout.mergeOfAll()) : Stream.empty(),
-                            tooManyRuns(layout.runs()).stream())
-                    .toList();
-        }
-
-        @Override
-        long eagerGarbageMax(long liveBytes) {
-            return liveBytes / 8;
-        }
-
-        @Override
-        long roomForRun(LongStream tableBytes) {
-            return tableBytes.sum();
-        }
-
-        @Override
-        byte[] stepLimit(Merge merge, Run oldest) {
-            return merge.range().end();
-        }
-
-        @Override
-        boolean endsStepAtFullTable() {
-            return false;
-        }
-
-        @Override
-        boolean isBehind(List<Run> runs, long liveBytes) {
-            return false;
-        }
-
-        @Override
-        boolean isStalled(List<Run> runs) {
-            return false;
-        }
     }
 }

@@ -204,7 +204,7 @@ public final class Merger {
             while (entries.next()) {
                 if (isStopped) {
                     throw new CancellationException("The store is closing.");
-                } else if (writer.isTableFull() && flushed.policy().endsStepAtFullTable()) {
+                } else if (writer.isTableFull()) {
                     end = entries.key();
                     break;
                 }

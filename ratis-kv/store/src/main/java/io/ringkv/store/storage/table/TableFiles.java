@@ -12,7 +12,6 @@ import io.ringkv.store.storage.StoreProvider;
 import io.ringkv.store.storage.TableFormat;
 import io.ringkv.store.storage.snapshot.SnapshotCorruptException;
 import io.ringkv.store.storage.snapshot.TableList;
-import io.ringkv.store.storage.table.MergePolicy.LegacyWholeRunPolicy;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.FileSystemException;
@@ -94,9 +93,7 @@ public final class TableFiles {
     }
 
     MergePolicy policyAt(Checkpoint checkpoint) {
-        return checkpoint.hasSlices()
-                ? new MergePolicy(tableBytesMax, checkpoint.tableFormat())
-                : new LegacyWholeRunPolicy(tableBytesMax);
+        return new MergePolicy(tableBytesMax, checkpoint.tableFormat());
     }
 
     long nextNumber() {

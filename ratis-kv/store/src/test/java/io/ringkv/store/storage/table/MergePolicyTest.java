@@ -8,7 +8,6 @@ import io.ringkv.store.storage.MemoryStoreProvider;
 import io.ringkv.store.storage.ReadCache;
 import io.ringkv.store.storage.StoreProvider;
 import io.ringkv.store.storage.TableFormat;
-import io.ringkv.store.storage.table.MergePolicy.LegacyWholeRunPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -26,7 +25,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class MergePolicyTest {
     private static final long MIB = 1 << 20;
     private static final MergePolicy SLICES = new MergePolicy(64 * MIB, TableFormat.COMPRESSED);
-    private static final MergePolicy WHOLE_RUNS = new LegacyWholeRunPolicy(64 * MIB);
 
     @ParameterizedTest(name = "{0}")
     @CsvSource(delimiter = '|', textBlock = """
@@ -60,14 +58,10 @@ final class MergePolicyTest {
     }
 
     @Test
-    void belowLevel4AMergeTakesWholeRunsAndNeedsRoomForThem() throws IOException {
-        assertThat(due(WHOLE_RUNS, "gm:40:0 / af:64:0 gm:64:60 nz:64:0", 192, false))
-                .isEmpty();
-        assertThat(due(WHOLE_RUNS, "az:64:0 / am:32:100 nz:32:100", 64, false)).isEqualTo("GARBAGE 2 all");
+    void aMergeNeedsRoomForOneTableOfEachRun() throws IOException {
 
         MergePolicy.Layout layout = new MergePolicy.Layout(runs("az:8:0 / am:64:0 nz:64:50"), 0, false);
         assertThat(SLICES.roomFor(layout.mergeOfAll(), layout.runs())).isEqualTo(72 * MIB);
-        assertThat(WHOLE_RUNS.roomFor(layout.mergeOfAll(), layout.runs())).isEqualTo(104 * MIB);
     }
 
     private static String due(MergePolicy policy, String layout, long liveMib, boolean eagerly) throws IOException {
