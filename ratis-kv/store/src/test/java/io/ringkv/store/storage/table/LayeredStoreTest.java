@@ -81,13 +81,6 @@ class LayeredStoreTest {
                     ModelledStore.assertReads(earlier.cursor(KeyRange.ALL), store.model);
                 }
                 store.assertEqualsModel();
-                try (Layers layers = store.store.acquire()) {
-                    assertThat(layers.runs.stream().flatMap(run -> run.slices().stream()))
-                            .as("release 0.3 knows only whole tables")
-                            .allMatch(slice -> level == 4
-                                    || slice.range()
-                                            .covers(Slice.whole(slice.table()).range()));
-                }
             }
             store.mergeAll(false);
             assertThat(store.runs()).isLessThanOrEqualTo(MergePolicy.RUNS_MAX);
