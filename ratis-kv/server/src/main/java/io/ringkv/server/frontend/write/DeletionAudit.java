@@ -43,12 +43,12 @@ final class DeletionAudit {
                         Span.of(range),
                         OptionalLong.of(range.getKeys()),
                         "with id " + DeletionIds.format(deletion.getId()),
-                        resultOf(exchange, outcome));
+                        resultOf(outcome));
             }
         }
     }
 
-    private static String resultOf(Exchange exchange, @Nullable OperationOutcome outcome) {
+    private static String resultOf(@Nullable OperationOutcome outcome) {
         if (outcome == null) {
             return ErrorCode.OUTCOME_UNKNOWN.name();
         }
