@@ -81,7 +81,6 @@
     <test-jar.phase>none</test-jar.phase>
 
     <archunit.version>1.5.1</archunit.version>
-    <asm.version>9.11.1</asm.version>
     <assertj.version>3.27.7</assertj.version>
     <bcrypt.version>0.10.2</bcrypt.version>
     <bouncycastle.version>1.87</bouncycastle.version>
@@ -89,11 +88,11 @@
     <errorprone-annotations.version>2.54.0</errorprone-annotations.version>
     <errorprone.version>2.54.0</errorprone.version>
     <fastcsv.version>4.4.1</fastcsv.version>
-    <!-- 1.86 needs a class that the Netty 4.1 of Spring Boot 3.5 lacks. -->
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
+    <gson.version>2.15.0</gson.version>
     <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <japicmp.version>1.1.0</japicmp.version>
     <jedis.version>8.0.2</jedis.version>
     <jline.version>4.7.1</jline.version>
@@ -112,9 +111,9 @@
     <picocli.version>4.7.7</picocli.version>
     <prometheus.version>1.10.0</prometheus.version>
     <protobuf.version>4.37.1</protobuf.version>
-    <!-- Generated code needs a runtime at least as new, and applications that use release 0.6 may have pinned this one. -->
-    <protoc.version>4.36.2</protoc.version>
-    <ratis.version>3.3.0</ratis.version>
+    <ratis.version>3.3.1</ratis.version>
+    <!-- Version 3.3.1 of ratis-metrics-default did not resolve. Its sources are the same in both releases. -->
+    <ratis-metrics.version>3.3.0</ratis-metrics.version>
     <!-- The one that this release of Ratis was built with. -->
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -297,7 +296,12 @@
         <version>${logback.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>${gson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
       </dependency>
@@ -382,7 +386,7 @@
       <dependency>
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-metrics-default</artifactId>
-        <version>${ratis.version}</version>
+        <version>${ratis-metrics.version}</version>
       </dependency>
       <dependency>
         <groupId>org.apache.ratis</groupId>
@@ -438,11 +442,6 @@
         <groupId>org.luaj</groupId>
         <artifactId>luaj-jse</artifactId>
         <version>${luaj.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.ow2.asm</groupId>
-        <artifactId>asm</artifactId>
-        <version>${asm.version}</version>
       </dependency>
       <dependency>
         <groupId>org.mapdb</groupId>
@@ -559,7 +558,7 @@
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>5.1.14</version>
           <configuration>
-            <protoc>${protoc.version}</protoc>
+            <protoc>${protobuf.version}</protoc>
             <sourceDirectories>
               <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
             </sourceDirectories>

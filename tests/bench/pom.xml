@@ -20,7 +20,7 @@
     <!-- The rules about dependencies are for what RingKV ships, not for the peers. -->
     <enforcer.skip>true</enforcer.skip>
 
-    <jetcd.version>0.8.7</jetcd.version>
+    <jetcd.version>0.8.8</jetcd.version>
     <jraft.version>1.3.15.bugfix</jraft.version>
     <ycsb.version>0.17.0</ycsb.version>
     <zookeeper.version>3.10.0</zookeeper.version>
@@ -107,18 +107,18 @@
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>
-      <version>4.1.12.1</version>
+      <version>4.2.40</version>
     </dependency>
     <dependency>
       <groupId>org.xerial.snappy</groupId>
       <artifactId>snappy-java</artifactId>
-      <version>1.1.10.5</version>
+      <version>1.1.10.13</version>
     </dependency>
     <!-- Its classes carry these annotations, and the compiler warns if it cannot read them. -->
     <dependency>
       <groupId>com.github.spotbugs</groupId>
       <artifactId>spotbugs-annotations</artifactId>
-      <version>4.0.2</version>
+      <version>4.10.5</version>
       <scope>provided</scope>
     </dependency>
 
