@@ -1,18 +1,33 @@
 package io.ringkv.gateway.script;
 
+import static java.lang.constant.ConstantDescs.CD_int;
+import static java.lang.constant.ConstantDescs.CD_void;
+import static java.lang.constant.ConstantDescs.MTD_void;
+
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.classfile.ClassBuilder;
+import java.lang.classfile.ClassElement;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeTransform;
+import java.lang.classfile.Label;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.MethodTransform;
+import java.lang.classfile.TypeKind;
+import java.lang.classfile.instruction.BranchInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.NewPrimitiveArrayInstruction;
+import java.lang.classfile.instruction.NewReferenceArrayInstruction;
+import java.lang.classfile.instruction.ReturnInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.reflect.AccessFlag;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
-import org.objectweb.asm.ClassReader;
-import org.objectweb.asm.ClassVisitor;
-import org.objectweb.asm.ClassWriter;
-import org.objectweb.asm.Label;
-import org.objectweb.asm.MethodVisitor;
-import org.objectweb.asm.Opcodes;
-import org.objectweb.asm.Type;
 
 /**
  * Loads LuaJ, and the code that uses it, with calls to {@link ScriptThread} in every method, loop and array allocation.
@@ -21,9 +36,9 @@ import org.objectweb.asm.Type;
  */
 final class MeteringClassLoader extends ClassLoader {
     private static final String GLUE = MeteringClassLoader.class.getPackageName() + ".lua.";
-    private static final String METER = Type.getInternalName(ScriptThread.class);
+    private static final ClassDesc METER = ClassDesc.of(ScriptThread.class.getName());
 
-    private static final String CORRECTIONS = GLUE.replace('.', '/') + "LuaCorrections";
+    private static final ClassDesc CORRECTIONS = ClassDesc.of(GLUE + "LuaCorrections");
 
     /**
      * The methods of LuaJ that are replaced, each with the name of its replacement, which takes the receiver as its
@@ -62,49 +77,49 @@ final class MeteringClassLoader extends ClassLoader {
             return loaded;
         }
         try (InputStream original = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
-            ClassWriter writer = new ClassWriter(ClassWriter.COMPUTE_MAXS);
-            new ClassReader(original).accept(new MeteredClass(writer, name), 0);
-            byte[] metered = writer.toByteArray();
+            if (original == null) {
+                throw new ClassNotFoundException(name);
+            }
+            ClassFile files = ClassFile.of();
+            byte[] metered = files.transformClass(
+                    files.parse(original.readAllBytes()), (out, element) -> meter(name, out, element));
             return defineClass(name, metered, 0, metered.length);
         } catch (IOException e) {
             throw new ClassNotFoundException(name, e);
         }
     }
 
-    private static final class MeteredClass extends ClassVisitor {
-        private final String className;
-
-        MeteredClass(ClassVisitor next, String className) {
-            super(Opcodes.ASM9, next);
-            this.className = className;
+    private static void meter(String className, ClassBuilder out, ClassElement element) {
+        if (!(element instanceof MethodModel method)) {
+            out.with(element);
+            return;
         }
-
-        @Override
-        public @Nullable MethodVisitor visitMethod(
-                int access, String name, String descriptor, String signature, String[] exceptions) {
-            MethodVisitor next = super.visitMethod(access, name, descriptor, signature, exceptions);
-            String replacement = REPLACED.get(className.replace("org.luaj.vm2.", "") + "." + name + descriptor);
-            if (replacement == null) {
-                return new MeteredMethod(
-                        next, className.endsWith("LuaTable$NumberValueEntry"), name.equals("<clinit>"));
-            }
-            String receiver = (access & Opcodes.ACC_STATIC) == 0 ? "L" + className.replace('.', '/') + ";" : "";
-            Type call = Type.getMethodType("(" + receiver + descriptor.substring(1));
-            next.visitCode();
-            int slot = 0;
-            for (Type argument : call.getArgumentTypes()) {
-                next.visitVarInsn(argument.getOpcode(Opcodes.ILOAD), slot);
-                slot += argument.getSize();
-            }
-            next.visitMethodInsn(Opcodes.INVOKESTATIC, CORRECTIONS, replacement, call.getDescriptor(), false);
-            next.visitInsn(call.getReturnType().getOpcode(Opcodes.IRETURN));
-            next.visitMaxs(0, 0);
-            next.visitEnd();
-            return null;
+        String name = method.methodName().stringValue();
+        String replacement = REPLACED.get(className.replace("org.luaj.vm2.", "") + "." + name
+                + method.methodType().stringValue());
+        if (replacement == null) {
+            MeteredCode metered =
+                    new MeteredCode(className.endsWith("LuaTable$NumberValueEntry"), name.equals("<clinit>"));
+            out.transformMethod(method, MethodTransform.transformingCode(metered));
+            return;
         }
+        MethodTypeDesc call = method.flags().has(AccessFlag.STATIC)
+                ? method.methodTypeSymbol()
+                : method.methodTypeSymbol().insertParameterTypes(0, ClassDesc.of(className));
+        out.withMethodBody(
+                method.methodName(), method.methodType(), method.flags().flagsMask(), code -> {
+                    int slot = 0;
+                    for (ClassDesc parameter : call.parameterList()) {
+                        TypeKind kind = TypeKind.from(parameter);
+                        code.loadLocal(kind, slot);
+                        slot += kind.slotSize();
+                    }
+                    code.invokestatic(CORRECTIONS, replacement, call).return_(TypeKind.from(call.returnType()));
+                });
     }
 
-    private static final class MeteredMethod extends MethodVisitor {
+    /** Meters the code of one method. */
+    private static final class MeteredCode implements CodeTransform {
         private final Set<Label> passed = new HashSet<>();
 
         private final boolean isOfNumberEntry;
@@ -112,91 +127,62 @@ final class MeteringClassLoader extends ClassLoader {
         /** The JVM runs it under a lock of its class. */
         private final boolean isInitializer;
 
-        MeteredMethod(MethodVisitor next, boolean isOfNumberEntry, boolean isInitializer) {
-            super(Opcodes.ASM9, next);
+        MeteredCode(boolean isOfNumberEntry, boolean isInitializer) {
             this.isOfNumberEntry = isOfNumberEntry;
             this.isInitializer = isInitializer;
         }
 
         @Override
-        public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-            if (isOfNumberEntry && name.equals("tonumber")) {
-                super.visitMethodInsn(
-                        Opcodes.INVOKESTATIC,
-                        CORRECTIONS,
-                        "numberOrNil",
-                        "(L" + owner + ";" + descriptor.substring(1),
-                        false);
-            } else if (owner.equals("java/util/Hashtable")) {
-                // It calls the metered methods of its keys under its lock.
-                addLocks(1);
-                super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
-                addLocks(-1);
-            } else {
-                super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
-            }
-        }
-
-        @Override
-        public void visitCode() {
-            super.visitCode();
+        public void atStart(CodeBuilder code) {
             if (isInitializer) {
-                addLocks(1);
+                addLocks(code, 1);
             }
-            step();
+            step(code);
         }
 
         @Override
-        public void visitInsn(int opcode) {
-            if (isInitializer && opcode == Opcodes.RETURN) {
-                addLocks(-1);
+        public void accept(CodeBuilder code, CodeElement element) {
+            switch (element) {
+                case InvokeInstruction call
+                when isOfNumberEntry && call.name().equalsString("tonumber") ->
+                    code.invokestatic(
+                            CORRECTIONS,
+                            "numberOrNil",
+                            call.typeSymbol()
+                                    .insertParameterTypes(0, call.owner().asSymbol()));
+                // A Hashtable calls the metered methods of its keys under its lock.
+                case InvokeInstruction call
+                when call.owner().name().equalsString("java/util/Hashtable") ->
+                    addLocks(addLocks(code, 1).with(call), -1);
+                case ReturnInstruction exit
+                when isInitializer -> addLocks(code, -1).with(exit);
+                case LabelTarget target -> {
+                    passed.add(target.label());
+                    code.with(target);
+                }
+                case BranchInstruction jump
+                when passed.contains(jump.target()) -> step(code).with(jump);
+                case NewPrimitiveArrayInstruction array ->
+                    allocate(code, array.typeKind() == TypeKind.BYTE ? 1 : Integer.BYTES)
+                            .with(array);
+                case NewReferenceArrayInstruction array ->
+                    allocate(code, Integer.BYTES).with(array);
+                default -> code.with(element);
             }
-            super.visitInsn(opcode);
         }
 
-        @Override
-        public void visitLabel(Label label) {
-            passed.add(label);
-            super.visitLabel(label);
+        private static CodeBuilder addLocks(CodeBuilder code, int count) {
+            return code.loadConstant(count).invokestatic(METER, "addLocks", MethodTypeDesc.of(CD_void, CD_int));
         }
 
-        @Override
-        public void visitJumpInsn(int opcode, Label target) {
-            if (passed.contains(target)) {
-                step();
-            }
-            super.visitJumpInsn(opcode, target);
+        private static CodeBuilder step(CodeBuilder code) {
+            return code.invokestatic(METER, "step", MTD_void);
         }
 
-        @Override
-        public void visitIntInsn(int opcode, int operand) {
-            if (opcode == Opcodes.NEWARRAY) {
-                allocate(operand == Opcodes.T_BYTE ? 1 : Integer.BYTES);
-            }
-            super.visitIntInsn(opcode, operand);
-        }
-
-        @Override
-        public void visitTypeInsn(int opcode, String type) {
-            if (opcode == Opcodes.ANEWARRAY) {
-                allocate(Integer.BYTES);
-            }
-            super.visitTypeInsn(opcode, type);
-        }
-
-        private void addLocks(int count) {
-            super.visitIntInsn(Opcodes.BIPUSH, count);
-            super.visitMethodInsn(Opcodes.INVOKESTATIC, METER, "addLocks", "(I)V", false);
-        }
-
-        private void step() {
-            super.visitMethodInsn(Opcodes.INVOKESTATIC, METER, "step", "()V", false);
-        }
-
-        private void allocate(int elementBytes) {
-            super.visitInsn(Opcodes.DUP);
-            super.visitIntInsn(Opcodes.BIPUSH, elementBytes);
-            super.visitMethodInsn(Opcodes.INVOKESTATIC, METER, "allocate", "(II)V", false);
+        private static CodeBuilder allocate(CodeBuilder code, int elementBytes) {
+            return code.dup()
+                    .loadConstant(elementBytes)
+                    .invokestatic(METER, "allocate", MethodTypeDesc.of(CD_void, CD_int, CD_int));
         }
     }
 }
