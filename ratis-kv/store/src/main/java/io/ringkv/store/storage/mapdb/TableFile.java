@@ -9,8 +9,9 @@ import io.ringkv.store.storage.StoreException;
 import io.ringkv.store.storage.Tier;
 import java.io.EOFException;
 import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -20,7 +21,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
-import org.mapdb.volume.CleanerUtil;
 
 /**
  * Reads the bytes of a finished table with {@code pread}, and can tell whether that would wait for the disk.
@@ -42,8 +42,14 @@ final class TableFile {
      */
     private final AsynchronousFileChannel channel;
 
+    /**
+     * Closing it unmaps the file at once, so that the file's space is freed as soon as it is deleted. That takes a
+     * handshake with every thread, so all native memory of a table is in this one arena.
+     */
+    private final Arena arena = Arena.ofShared();
+
     /** Only asked what is in the page cache ({@code mincore}), and never read. */
-    private final MappedByteBuffer mapping;
+    private final MemorySegment mapping;
 
     /** Null unless reads must bypass the page cache. One thread may read then. */
     private @Nullable UncachedFile uncached;
@@ -55,18 +61,18 @@ final class TableFile {
             if (size % MapDbOptions.MIN_GROWTH_BYTES != 0) {
                 throw new StoreException("STORE_CORRUPT: " + path + " is truncated");
             }
-            this.mapping = file.map(FileChannel.MapMode.READ_ONLY, 0, Math.min(Integer.MAX_VALUE, size));
+            this.mapping = file.map(FileChannel.MapMode.READ_ONLY, 0, size, arena);
         }
         try {
             this.channel = AsynchronousFileChannel.open(
                     path, Set.of(StandardOpenOption.READ), MoreExecutors.newDirectExecutorService());
         } catch (IOException e) {
-            CleanerUtil.freeBuffer(mapping);
+            arena.close();
             throw e;
         }
         ConnectionBudget.countTables(1);
         try {
-            this.uncached = isUncached ? new UncachedFile(path) : null;
+            this.uncached = isUncached ? new UncachedFile(path, arena) : null;
         } catch (IOException e) {
             close();
             throw e;
@@ -98,9 +104,14 @@ final class TableFile {
     }
 
     private boolean isInPageCache(long offset, int size) {
-        return size <= PAGE_CACHE_BYTES_MAX
-                && offset + size <= mapping.capacity()
-                && mapping.slice((int) offset, size).isLoaded();
+        try {
+            return size <= PAGE_CACHE_BYTES_MAX
+                    && offset + size <= mapping.byteSize()
+                    && mapping.asSlice(offset, size).isLoaded();
+        } catch (IllegalStateException closed) {
+            // The caller repeats the read on the disk tier, which reports the closed file.
+            return false;
+        }
     }
 
     /** Reads at least this many bytes into an empty buffer. */
@@ -156,16 +167,15 @@ final class TableFile {
         }
     }
 
-    /** All readers must be gone. */
-    void close() {
+    /** A read that races with this fails with an exception. */
+    synchronized void close() {
         if (!channel.isOpen()) {
             return;
         }
         ConnectionBudget.countTables(-1);
-        try (AsynchronousFileChannel unused = channel;
-                UncachedFile alsoUnused = uncached) {
-            // Now and not at some garbage collection, so that the file's space is freed as soon as it is deleted.
-            CleanerUtil.freeBuffer(mapping);
+        try (arena;
+                UncachedFile _ = uncached) {
+            channel.close();
         } catch (IOException ignored) {
             // The file was only read, and the descriptor is released in any case.
         }

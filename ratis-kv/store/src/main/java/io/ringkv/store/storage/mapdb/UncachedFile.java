@@ -2,6 +2,7 @@ package io.ringkv.store.storage.mapdb;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -9,7 +10,6 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.BitSet;
-import org.mapdb.volume.CleanerUtil;
 
 /** Reads a file from the disk and not from the page cache, where the file system has direct I/O. Not thread-safe. */
 final class UncachedFile implements Closeable {
@@ -17,12 +17,13 @@ final class UncachedFile implements Closeable {
     private static final int WINDOW_BYTES = 256 << 10;
 
     private final FileChannel channel;
-    private final ByteBuffer memory = ByteBuffer.allocateDirect(2 * WINDOW_BYTES);
-    private final ByteBuffer window = memory.alignedSlice(WINDOW_BYTES).slice(0, WINDOW_BYTES);
+    private final ByteBuffer window;
     private final BitSet visited = new BitSet();
     private int current = -1;
 
-    UncachedFile(Path path) throws IOException {
+    /** @param arena holds the buffer; close it after this file */
+    UncachedFile(Path path, Arena arena) throws IOException {
+        this.window = arena.allocate(WINDOW_BYTES, WINDOW_BYTES).asByteBuffer();
         this.channel = open(path);
     }
 
@@ -80,6 +81,5 @@ final class UncachedFile implements Closeable {
     @Override
     public void close() throws IOException {
         channel.close();
-        CleanerUtil.freeBuffer(memory);
     }
 }
