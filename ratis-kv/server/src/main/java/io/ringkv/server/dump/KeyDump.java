@@ -2,6 +2,7 @@ package io.ringkv.server.dump;
 
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.file.SortedSpool;
 import io.ringkv.store.engine.ReplicaEngines;
 import io.ringkv.store.engine.ShardEngine;
 import io.ringkv.store.engine.ShardEngines;
@@ -14,13 +15,13 @@ import io.ringkv.store.storage.mapdb.MapDbStoreProvider;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.PriorityQueue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
@@ -30,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Merges the keys of a stopped server's replicas into one sequence in key order, by an external sort: one replica at a
- * time is rebuilt in a temporary store and written to a sorted run. The heap holds a write buffer of fixed size, one
- * log segment and one key of each replica, whatever the size of the data.
+ * time is rebuilt in a temporary store and added to a {@link SortedSpool}. The heap holds a write buffer of fixed size,
+ * one log segment and the spool's buffers.
  *
  * <p>Replicas of the same shard may disagree. Each distinct value of a key is then returned once, and that of the live
  * replica last. Used by one thread.
@@ -53,11 +54,12 @@ public final class KeyDump implements Closeable {
             new DiskReserve(),
             new WriteBufferBudget(WRITE_BUFFER_BYTES),
             EngineSettings.DEFAULTS));
-    private final SortedMap<DumpedReplica, Path> files = new TreeMap<>(LIVE_LAST);
-    private final List<SortedRun> opened = new ArrayList<>();
-    private final PriorityQueue<SortedRun> runs =
-            new PriorityQueue<>(Comparator.<SortedRun, byte[]>comparing(SortedRun::key, Arrays::compareUnsigned)
-                    .thenComparingInt(SortedRun::rank));
+    private final List<DumpedReplica> replicas = new ArrayList<>();
+
+    /** Each value begins with the index of its replica in {@link #replicas}. */
+    private final SortedSpool records;
+
+    private final SortedSpool.Cursor cursor;
     private final List<byte[]> values = new ArrayList<>();
     private int added;
     private byte[] key = new byte[0];
@@ -70,6 +72,8 @@ public final class KeyDump implements Closeable {
     public KeyDump(Path parent, String keyspace) throws IOException {
         this.keyspace = keyspace;
         this.temporary = Files.createTempDirectory(parent, "ringkv-dump-");
+        this.records = new SortedSpool(SortedSpool.Disk.of(temporary), SortedSpool.RUN_BYTES);
+        this.cursor = records.cursor();
     }
 
     /**
@@ -89,9 +93,19 @@ public final class KeyDump implements Closeable {
             DumpedReplica read = replay.run(replica);
             ShardEngine engine = replay.engine();
             if (read != null && engine != null) {
-                Path file = temporary.resolve("run-" + files.size());
-                SortedRun.write(engine.reader(), keyspace, prefix, file);
-                files.put(read, file);
+                int number = replicas.size();
+                replicas.add(read);
+                ReplicaScan.forEach(
+                        engine.reader(),
+                        keyspace,
+                        prefix,
+                        (found, value) -> records.add(
+                                found,
+                                ByteBuffer.allocate(Integer.BYTES + value.length)
+                                        .putInt(number)
+                                        .put(value)
+                                        .array()));
+                records.spill();
             }
             return read;
         } catch (UncheckedIOException e) {
@@ -101,30 +115,25 @@ public final class KeyDump implements Closeable {
 
     /** Moves to the next key; false at the end. */
     public boolean next() throws IOException {
-        if (opened.isEmpty()) {
-            for (Path file : files.values()) {
-                SortedRun run = new SortedRun(file, opened.size());
-                opened.add(run);
-                advance(run);
-            }
-        }
+        cursor.refresh();
         values.clear();
-        while (!runs.isEmpty()
-                && (values.isEmpty() || Arrays.equals(runs.element().key(), key))) {
-            SortedRun run = runs.remove();
-            key = run.key();
-            byte[] value = run.value();
+        byte[] next = cursor.key();
+        if (next == null) {
+            return false;
+        }
+        key = next;
+        SortedMap<DumpedReplica, byte[]> copies = new TreeMap<>(LIVE_LAST);
+        while (Arrays.equals(cursor.key(), key)) {
+            byte[] record = cursor.take();
+            copies.put(
+                    replicas.get(ByteBuffer.wrap(record).getInt()),
+                    Arrays.copyOfRange(record, Integer.BYTES, record.length));
+        }
+        for (byte[] value : copies.values()) {
             values.removeIf(earlier -> Arrays.equals(earlier, value));
             values.add(value);
-            advance(run);
         }
-        return !values.isEmpty();
-    }
-
-    private void advance(SortedRun run) throws IOException {
-        if (run.advance()) {
-            runs.add(run);
-        }
+        return true;
     }
 
     /** The current key. */
@@ -150,9 +159,7 @@ public final class KeyDump implements Closeable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        for (SortedRun run : opened) {
-            run.close();
-        }
+        records.close();
         DurableFiles.deleteTree(temporary);
     }
 }
