@@ -113,21 +113,25 @@ order_heap_sizes() {
 
 # Sets `heap` to the maximum heap that the JVM will have, in MiB. If the user has set none, it raises the launcher's to hold the sizes
 # that the user has set.
-settle_heap() { # adds to `options`
-  local given=(${user[@]+"${user[@]}"} '') prefix memory=$memory_limit percent=''
+settle_heap() { # adds to `options`, `heap_sizes` and `user`
+  local given=(${user[@]+"${user[@]}"} '') prefix memory=$memory_limit millionths='' decimals size=''
   if last_size -Xmx "${given[@]}"; then
     heap=$mib
     return 0
   fi
-  if last_value -XX:MaxRAMFraction= "${given[@]}" && [[ $value =~ ^[1-9][0-9]*$ ]]; then percent=$((100 / value)); fi
-  if last_value -XX:MaxRAMPercentage= "${given[@]}" && [[ $value =~ ^[1-9][0-9]* ]]; then percent=${BASH_REMATCH[0]}; fi
-  [[ " ${given[*]} " != *' -XX:+AggressiveHeap '* ]] || percent=50
-  if last_size -XX:MaxRAM= "${given[@]}"; then memory=$mib percent=${percent:-25}; fi
+  if last_value -XX:MaxRAMPercentage= "${given[@]}" && [[ $value =~ ^([1-9][0-9]*)\.?([0-9]*) ]]; then
+    decimals=${BASH_REMATCH[2]}0000 millionths=${BASH_REMATCH[1]}${decimals:0:4}
+  fi
+  [[ " ${given[*]} " != *' -XX:+AggressiveHeap '* ]] || millionths=500000
+  if last_size -XX:MaxRAM= "${given[@]}"; then memory=$mib millionths=${millionths:-250000}; fi
   last_size -Xmx "${options[@]}" && heap=$mib
-  if [ -n "$percent" ]; then
-    # The JVM sees neither RINGKV_MEMORY nor a soft limit.
-    [ -z "$memory" ] || heap=$((memory * percent / 100)) options+=("-XX:MaxRAM=${memory}m")
-    if last_size -Xms "${given[@]}" && [ "$mib" -gt "$heap" ]; then heap=$mib; fi
+  if [ -n "$millionths" ]; then
+    [ -z "$memory" ] || heap=$((memory * millionths / 1000000))
+    for prefix in -Xms -XX:MinHeapSize=; do
+      if last_size "$prefix" "${given[@]}" && [ "$mib" -ge "$heap" ]; then heap=$mib size=$value; fi
+    done
+    # The JVM sees neither RINGKV_MEMORY nor a soft limit, and Java 27 ignores the user's MaxRAM.
+    [ -z "$memory" ] || heap_sizes+=("-Xmx${size:-${heap}m}") user+=("-Xmx${size:-${heap}m}")
     return 0
   fi
   for prefix in -Xms -XX:MinHeapSize= -XX:SoftMaxHeapSize=; do

@@ -91,12 +91,12 @@ name_option() { # option
 
 # Sets `rivals` to the names of the options that one of the launcher's would override or contradict.
 find_rivals() { # its name
-  local shares='MaxRAM MaxRAMPercentage MaxRAMFraction AggressiveHeap' young='Xmn NewSize MaxNewSize NewRatio G1NewSizePercent G1MaxNewSizePercent'
+  local shares='MaxRAM MaxRAMPercentage AggressiveHeap' young='Xmn NewSize MaxNewSize NewRatio G1NewSizePercent G1MaxNewSizePercent'
   local archives='ArchiveClassesAtExit AutoCreateSharedArchive AOTCache AOTCacheOutput AOTMode AOTConfiguration'
   case "$1" in
     Use*GC) rivals='collector AggressiveHeap' ;;
     Xmx) rivals=$shares ;;
-    Xms) rivals="MinHeapSize InitialRAMPercentage InitialRAMFraction $shares $young" ;;
+    Xms) rivals="MinHeapSize InitialRAMPercentage $shares $young" ;;
     Xmn) rivals="Xms $shares $young" ;;
     MinHeapFreeRatio) rivals='MaxHeapFreeRatio Xminf Xmaxf' ;;
     MaxTenuringThreshold) rivals='InitialTenuringThreshold AlwaysTenure NeverTenure' ;;
@@ -104,7 +104,7 @@ find_rivals() { # its name
     TieredStopAtLevel) rivals='TieredCompilation CompilationMode' ;;
     CICompilerCount) rivals=CICompilerCountPerCPU ;;
     ReservedCodeCacheSize) rivals='Xmaxjitcodesize InitialCodeCacheSize NonNMethodCodeHeapSize ProfiledCodeHeapSize NonProfiledCodeHeapSize' ;;
-    UseTransparentHugePages) rivals='UseLargePages UseHugeTLBFS UseSHM' ;;
+    UseTransparentHugePages) rivals=UseLargePages ;;
     DisplayVMOutputToStderr) rivals=DisplayVMOutputToStdout ;;
     BytecodeVerificationRemote) rivals='Xverify BytecodeVerificationLocal' ;;
     Xshare | SharedArchiveFile) rivals=$archives ;;

@@ -118,6 +118,9 @@ final class JvmOptionsIT {
     void aShareOfTheMemoryIsOneOfTheNodesLimit() throws Exception {
         assertThat(flags("node", Map.of("JAVA_TOOL_OPTIONS", "-XX:MaxRAMPercentage=50", "RINGKV_MEMORY", "2g")))
                 .containsPattern(" MaxHeapSize += 1073741824 ");
+        assertThat(flags("node", Map.of("RINGKV_JAVA_OPTS", "-XX:MaxRAMPercentage=62.5", "RINGKV_MEMORY", "2g")))
+                .containsPattern(" MaxHeapSize += 1342177280 ")
+                .doesNotContainPattern(" MaxRAM +=.*command line");
     }
 
     @Test

@@ -146,7 +146,7 @@ final class ContainerScriptIT {
         assertThat(effective("node", HEAP, DIRECT)).containsExactly("none", "486m");
 
         machine.variable("JAVA_TOOL_OPTIONS", "-XX:MaxRAMPercentage=50.0");
-        assertThat(effective("node", HEAP, DIRECT)).containsExactly("none", "486m");
+        assertThat(effective("node", HEAP, DIRECT)).containsExactly("1024m", "486m");
 
         machine.variable("RINGKV_HEAP", "500m");
         assertThat(effective("node", HEAP, DIRECT)).containsExactly("500m", "1010m");
