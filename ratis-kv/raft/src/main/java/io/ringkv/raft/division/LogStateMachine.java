@@ -438,6 +438,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
         try {
             long index = stagedSnapshot().forceIncoming(this::checkSnapshot);
             logCache().installingSnapshot(index);
+            drainLogWriter();
             LOG.info("event=snapshot-received group={} index={}", getGroupId(), index);
         } catch (IOException e) {
             throw new UncheckedIOException("received snapshot refused", e);

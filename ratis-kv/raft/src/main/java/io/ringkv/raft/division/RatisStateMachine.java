@@ -12,7 +12,9 @@ import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.workaround.FormerTerms;
 import io.ringkv.raft.workaround.LeaderStartCheck;
+import io.ringkv.raft.workaround.LockedElections;
 import io.ringkv.raft.workaround.LogCache;
+import io.ringkv.raft.workaround.LogWriterQueue;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
 import io.ringkv.raft.workaround.SegmentSync;
 import io.ringkv.raft.workaround.TruncatedLog;
@@ -56,6 +58,9 @@ public abstract class RatisStateMachine extends BaseStateMachine {
      * @param sizeBytes its length
      */
     public record FinishedSnapshot(Path file, LogPosition position, long sizeBytes) {}
+
+    /** The queued writes take milliseconds unless the disk hangs. The leader then repeats the installation. */
+    private static final long DRAIN_TIMEOUT_MILLIS = 5_000;
 
     private final OutgoingSnapshots outgoing = new OutgoingSnapshots(NanoClock.system());
     private volatile TermIndex delivered = TermIndex.INITIAL_VALUE;
@@ -182,6 +187,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         storage = raftStorage;
         super.initialize(raftServer, raftGroupId, raftStorage);
         DivisionTuning.install(raftServer.getDivision(raftGroupId));
+        LockedElections.install(raftServer.getDivision(raftGroupId));
         formerTerms = new FormerTerms(raftServer.getDivision(raftGroupId));
     }
 
@@ -394,6 +400,11 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     public final void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
         LOG.error("event=log-failed group={}", getGroupId(), cause);
         onLogFailed(cause);
+    }
+
+    /** Call it before a snapshot replaces the log, under the division's monitor; see {@link LogWriterQueue}. */
+    final void drainLogWriter() throws IOException {
+        LogWriterQueue.drain(division().getRaftLog(), DRAIN_TIMEOUT_MILLIS);
     }
 
     /** A snapshot has taken the place of the log. */

@@ -25,6 +25,8 @@ import io.ringkv.raft.workaround.CommittedLog;
 import io.ringkv.raft.workaround.CommittedLogGuard;
 import io.ringkv.raft.workaround.FormerTerms;
 import io.ringkv.raft.workaround.InterceptedMember;
+import io.ringkv.raft.workaround.LockedElections;
+import io.ringkv.raft.workaround.LogWriterQueue;
 import io.ringkv.raft.workaround.MemberAddresses;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
 import io.ringkv.raft.workaround.RatisInternals;
@@ -185,7 +187,9 @@ public final class RaftNode implements AutoCloseable {
                 DivisionTuning.class,
                 ElectionControl.class,
                 FormerTerms.class,
+                LockedElections.class,
                 LogCacheLimit.class,
+                LogWriterQueue.class,
                 StagedVoterChange.class,
                 TruncatedConfigurations.class);
     }
@@ -351,6 +355,7 @@ public final class RaftNode implements AutoCloseable {
             GroupDirectory directory = GroupDirectory.of(settings.storageDirectory(), group);
             if (!interceptor.isTracked(RaftIds.group(group))) {
                 directory.configurationCopy().repair();
+                directory.deleteBootstrapConfiguration();
                 new GroupLog(directory).force();
                 trackAckState(directory, group);
             }

@@ -322,7 +322,7 @@ public record RatisSettings(
     }
 
     private void addRequests(Map<String, String> all) {
-        // Reads never go through Ratis: LINEARIZABLE answers stale data in 3.3.0 (Ratis: ReadIndexHeartbeats returns at
+        // Reads never go through Ratis: LINEARIZABLE answers stale data in 3.3.1 (Ratis: ReadIndexHeartbeats returns at
         // once for an index that was acknowledged before), and the lease is not honoured in real votes (VoteContext).
         all.put(RaftServerConfigKeys.Read.OPTION_KEY, "DEFAULT");
         all.put(RaftServerConfigKeys.Read.LEADER_LEASE_ENABLED_KEY, "false");

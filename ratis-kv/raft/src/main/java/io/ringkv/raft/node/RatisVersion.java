@@ -15,8 +15,11 @@ import java.util.Properties;
  * follow docs/internals/ratis.md#upgrading-ratis.
  */
 public final class RatisVersion {
-    private static final String RATIS = "3.3.0";
+    private static final String RATIS = "3.3.1";
     private static final String THIRD_PARTY = "1.1.0";
+
+    /** This module only holds counters and timers, so its version cannot endanger the data. */
+    private static final String METRICS_MODULE = "Apache Ratis Metrics Default Implementation";
 
     /** Every Ratis module has this file, so a mix of versions shows too (Ratis: {@code VersionInfo}). */
     private static final String RATIS_FILE = "ratis-version.properties";
@@ -62,7 +65,7 @@ public final class RatisVersion {
             properties.load(in);
         }
         String found = properties.getProperty("version", "of an unknown version");
-        if (!found.equals(checked)) {
+        if (!found.equals(checked) && !METRICS_MODULE.equals(properties.getProperty("name"))) {
             throw RingKvException.builder(ErrorCode.UNSUPPORTED_LIBRARY)
                     .sentence("The class path has " + library + " " + found + " (" + file
                             + "), but RingKV's workarounds for Ratis were checked only against " + checked)

@@ -36,6 +36,9 @@ public final class GroupDirectory {
     /** Written by Ratis whenever a configuration is applied. */
     private static final String CONFIGURATION = "raft-meta.conf";
 
+    /** Ratis' copy of the voters with which the group was opened, until a configuration is applied. */
+    private static final String BOOTSTRAP_CONFIGURATION = "raft-meta.bootstrap";
+
     private static final String FIRST_VOTERS = "first-voters";
     /** Name prefix of a directory under construction, which is moved into place when it is complete. */
     public static final String BEING_MADE = ".making-";
@@ -89,9 +92,6 @@ public final class GroupDirectory {
     /**
      * Makes the directory of a group that begins with these voters, durably, so that it can be opened like any other.
      * The directory appears complete or not at all.
-     *
-     * <p>Ratis can make it itself from a list of voters, but remembers the list only once the first leader has been
-     * elected: if all members stop before, nobody ever elects one.
      *
      * @throws IOException if it exists already, or on a failure of the disk
      */
@@ -177,6 +177,14 @@ public final class GroupDirectory {
             voters.add(new RaftMember(Long.parseUnsignedLong(matcher.group(1), 16), matcher.group(2)));
         }
         return voters;
+    }
+
+    /**
+     * Leaves {@link #firstVoters} as the only list of the initial voters. Ratis does not open a group whose own copy is
+     * damaged, as a full disk or a power failure can leave it (Ratis: {@code ServerState#initialize}).
+     */
+    public void deleteBootstrapConfiguration() throws IOException {
+        Files.deleteIfExists(current.resolve(BOOTSTRAP_CONFIGURATION));
     }
 
     /** Whether this member was there when the group began. */

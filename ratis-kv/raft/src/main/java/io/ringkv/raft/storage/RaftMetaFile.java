@@ -33,7 +33,7 @@ import org.apache.ratis.protocol.RaftPeerId;
  * refuse that leader too, and because the leader ignores the terms of servers which are still catching up, it would
  * neither step down nor give up: the change of voters would never end.
  *
- * <h2>What Ratis 3.3.0 expects and does (read in its sources, held by tests)</h2>
+ * <h2>What Ratis 3.3.1 expects and does (read in its sources, held by tests)</h2>
  *
  * <pre>
  * storage.dir/

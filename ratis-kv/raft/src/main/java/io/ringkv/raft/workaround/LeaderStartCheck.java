@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>It must have won its current term. Ratis checks the result, releases the division's monitor, and then makes the
  *       member leader in whatever term it has by then, provided that it is a candidate again (Ratis:
  *       {@code LeaderElection#runImpl}, {@code RaftServerImpl#changeToLeader}). That allows two leaders in one term.
+ *       {@link LockedElections} prevents it, and this check is a second guard.
  *   <li>A pending truncation of its log must have reached the disk. Ratis counts the leader's own flush index towards a
  *       commit, and until then that index refers to truncated entries (see {@link TruncatedLog}).
  * </ul>

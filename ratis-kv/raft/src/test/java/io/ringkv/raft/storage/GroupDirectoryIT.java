@@ -72,6 +72,18 @@ class GroupDirectoryIT {
     }
 
     @Test
+    void opensWithTheFirstVotersWhenRatisCopyOfThemIsEmpty() throws IOException {
+        nodes.startThree();
+        nodes.create(1, group, nodes.members(1, 2, 3));
+        get(nodes.node(1).close(group, false));
+        Path copy = directory(1).path().resolve("current/raft-meta.bootstrap");
+        assertThat(copy).isNotEmptyFile();
+        Files.write(copy, new byte[0]);
+
+        assertThat(get(nodes.node(1).open(group)).state().voters()).containsExactlyInAnyOrder(1L, 2L, 3L);
+    }
+
+    @Test
     void ignoresTheLastEntryCutByACrashAndRefusesDamage() throws IOException {
         nodes.start(1);
         nodes.create(group, 1);

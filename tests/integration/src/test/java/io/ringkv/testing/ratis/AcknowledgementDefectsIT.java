@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Bare Ratis 3.3.0 acknowledges, counts or commits entries that are not safely stored on a majority. */
+/** Bare Ratis 3.3.1 acknowledges, counts or commits entries that are not safely stored on a majority. */
 class AcknowledgementDefectsIT {
     private static final LogEntryProto FIRST = configuration(1, 0, "abc");
     private static final LogEntryProto OLD_1 = entry(1, 1, "old 1");

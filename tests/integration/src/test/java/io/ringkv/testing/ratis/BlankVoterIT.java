@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Split brain in bare Ratis 3.3.0 when a replica is deleted and created blank under a peer id that a deposed leader
+ * Split brain in bare Ratis 3.3.1 when a replica is deleted and created blank under a peer id that a deposed leader
  * still counts as a voter, and its absence when the new replica starts with a term floor.
  *
  * <p>The cause: a replica is trusted to remember its term, and a blank one remembers nothing. It accepts the appends of

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A member on bare Ratis 3.3.0 uses a configuration other than the latest one of its group. */
+/** A member on bare Ratis 3.3.1 uses a configuration other than the latest one of its group. */
 class ConfigurationDefectsIT {
     private static final LogEntryProto FIRST = configuration(1, 0, "abc");
     private static final LogEntryProto WRITE = entry(1, 1, "write");
@@ -91,17 +91,6 @@ class ConfigurationDefectsIT {
 
         assertThat(b.division().getRaftConf().getPeer(RaftPeerId.valueOf("c")).getAddress())
                 .isEqualTo("c.invalid:1");
-    }
-
-    @Test
-    @RatisDefect(item = 52, workaround = "the file first-voters in GroupDirectory")
-    void restartBeforeTheFirstElectionForgetsTheVoters() throws Exception {
-        ScriptedMember b = members.create("abc");
-        assertThat(b.voters()).isEqualTo("abc");
-
-        ScriptedMember restarted = members.open(members.copyFiles(b));
-
-        assertThat(restarted.voters()).isEmpty();
     }
 
     @Test

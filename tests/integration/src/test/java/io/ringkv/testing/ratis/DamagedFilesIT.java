@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Bare Ratis 3.3.0 trusts damaged files, or cannot continue from what a crash or a full disk leaves. */
+/** Bare Ratis 3.3.1 trusts damaged files, or cannot continue from what a crash or a full disk leaves. */
 class DamagedFilesIT {
     private static final int PAGE_BYTES = 4096;
     private static final LogEntryProto FIRST = configuration(1, 0, "abc");

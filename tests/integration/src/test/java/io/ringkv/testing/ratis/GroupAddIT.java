@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * How bare Ratis 3.3.0 treats a directory that exists before its group is added: the facts that {@link RaftMetaFile}
+ * How bare Ratis 3.3.1 treats a directory that exists before its group is added: the facts that {@link RaftMetaFile}
  * relies on and warns of. One server, no leader.
  */
 class GroupAddIT {

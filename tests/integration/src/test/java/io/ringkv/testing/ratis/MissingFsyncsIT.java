@@ -19,7 +19,7 @@ import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Bare Ratis 3.3.0 relies on files that it has not fsynced. A test cannot cut the power, so it records the fsyncs with
+ * Bare Ratis 3.3.1 relies on files that it has not fsynced. A test cannot cut the power, so it records the fsyncs with
  * the JDK's Flight Recorder.
  */
 class MissingFsyncsIT {

@@ -1,5 +1,6 @@
 package io.ringkv.testing.ratis;
 
+import io.ringkv.common.Await;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -30,6 +31,11 @@ final class PausingStateMachine extends BaseStateMachine {
     /** The log writer stops before its next fsync, as on a slow disk. */
     void pauseFsyncs() {
         fsyncs = new CompletableFuture<>();
+    }
+
+    /** Waits until the log writer has stopped there. */
+    void awaitPausedFsync() {
+        Await.until("the log writer waits for its fsync", () -> fsyncs.getNumberOfDependents() > 0);
     }
 
     void resumeFsyncs() {

@@ -20,8 +20,8 @@ import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the {@link ScriptedMember}s of a test class, and closes them together, because Ratis needs a second to close
- * each. For the same reason a restart opens a copy of the member's files, which is what a killed process leaves.
+ * Creates the {@link ScriptedMember}s of a test class, and closes them together. A restart opens a copy of the member's
+ * files, which is what a killed process leaves.
  */
 final class ScriptedMembers implements AutoCloseable {
     /** Longer than any test. */

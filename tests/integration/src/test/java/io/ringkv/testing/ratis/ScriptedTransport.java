@@ -11,7 +11,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import org.apache.ratis.RaftConfigKeys;
@@ -41,7 +40,7 @@ import org.apache.ratis.server.leader.LogAppender;
 
 /**
  * The transport of a {@link ScriptedMember}. It opens no socket: the member's append requests wait until the test
- * answers them. Every vote is granted at once, and no pre-vote is answered. Thread-safe.
+ * answers them. Every vote is granted at once, and pre-votes wait for the test. Thread-safe.
  */
 final class ScriptedTransport implements ServerFactory, RaftServerRpc {
     /** Ratis creates this by its name, and gets the transport from the parameters of the server. */
@@ -94,7 +93,7 @@ final class ScriptedTransport implements ServerFactory, RaftServerRpc {
 
     private final Map<String, LogAppender> appenders = new ConcurrentHashMap<>();
     private final Map<String, Append> waiting = new ConcurrentHashMap<>();
-    private final CountDownLatch closed = new CountDownLatch(1);
+    private volatile CompletableFuture<Boolean> preVotes = new CompletableFuture<>();
 
     /** Selects this transport in the properties, and returns the parameters for the server. */
     Parameters install(RaftProperties properties) {
@@ -147,14 +146,21 @@ final class ScriptedTransport implements ServerFactory, RaftServerRpc {
         }
     }
 
+    /** Waits until the member has asked this many others for a pre-vote. */
+    void awaitPreVoteRequests(int count) {
+        Await.until("the requests for pre-votes", () -> preVotes.getNumberOfDependents() == count);
+    }
+
+    /** Grants the pre-votes that the member has asked for. Later requests wait again. */
+    void grantPreVotes() {
+        CompletableFuture<Boolean> asked = preVotes;
+        preVotes = new CompletableFuture<>();
+        asked.complete(true);
+    }
+
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto request) throws IOException {
-        if (request.getPreVote()) {
-            try {
-                closed.await();
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
+        if (request.getPreVote() && !preVotes.join()) {
             throw new IOException("pre-votes are not answered");
         }
         return RequestVoteReplyProto.newBuilder()
@@ -208,6 +214,6 @@ final class ScriptedTransport implements ServerFactory, RaftServerRpc {
 
     @Override
     public void close() {
-        closed.countDown();
+        preVotes.complete(false);
     }
 }

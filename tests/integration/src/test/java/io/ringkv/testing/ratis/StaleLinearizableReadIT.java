@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Bare Ratis 3.3.0 answers stale data to reads with {@code raft.server.read.option=LINEARIZABLE} (leader lease off, all
+ * Bare Ratis 3.3.1 answers stale data to reads with {@code raft.server.read.option=LINEARIZABLE} (leader lease off, all
  * other read settings as they come), which is why our reads do not use that option.
  *
  * <p>The cause: a read asks for a round of heartbeats only if none has been acknowledged yet <em>at its commit

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Split brain in bare Ratis 3.3.0 when one request changes two voters (one leaves, one joins), and its absence when one
+ * Split brain in bare Ratis 3.3.1 when one request changes two voters (one leaves, one joins), and its absence when one
  * voter changes at a time. Guards the rule of that name: if the first test fails after an upgrade of Ratis, the fault
  * has been fixed and the rule may be reconsidered; if the second fails, the rule no longer protects.
  *

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The port of bare Ratis 3.3.0 checks neither for whom a request is meant nor who may send it. These tests use gRPC,
+ * The port of bare Ratis 3.3.1 checks neither for whom a request is meant nor who may send it. These tests use gRPC,
  * because Ratis could fix both defects in its transport.
  */
 class UncheckedCallsIT {

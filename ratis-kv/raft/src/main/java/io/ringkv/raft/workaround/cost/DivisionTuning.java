@@ -24,8 +24,7 @@ public final class DivisionTuning {
             field(type("org.apache.ratis.server.impl.StateMachineUpdater"), "awaitForSignal");
 
     static {
-        RatisInternals.check(
-                InlineReplies.class, InterruptibleEviction.class, LazyWriteBuffer.class, PromptClose.class);
+        RatisInternals.check(InlineReplies.class, InterruptibleEviction.class, LazyWriteBuffer.class);
     }
 
     private DivisionTuning() {}
@@ -45,7 +44,6 @@ public final class DivisionTuning {
         try {
             SIGNAL.set(updater, new RememberedSignal(updater));
             LazyWriteBuffer.install(RatisInternals.LOG_WRITER.get(division.getRaftLog()));
-            PromptClose.wakeOnClose(RatisInternals.LOG_WRITER.get(division.getRaftLog()));
             InlineReplies.install(division);
             InterruptibleEviction.install(division);
 
