@@ -8,12 +8,14 @@
 
   <modules>
     <module>spring-boot</module>
+    <module>old-netty</module>
     <module>protobuf-3</module>
     <module>protobuf-4</module>
     <module>grpc</module>
     <module>mixed</module>
     <module>shaded</module>
     <module>test-kit</module>
+    <module>junit-6</module>
     <module>openapi</module>
     <module>jetcd</module>
   </modules>
@@ -27,7 +29,7 @@
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
-      <version>2.0.17</version>
+      <version>2.0.20</version>
     </dependency>
   </dependencies>
 
@@ -36,11 +38,11 @@
     <plugins>
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.15.0</version>
+        <version>3.16.0</version>
       </plugin>
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
         <configuration>
           <outputFile>${project.build.directory}/class-path</outputFile>
         </configuration>

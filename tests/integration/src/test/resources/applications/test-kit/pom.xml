@@ -6,14 +6,21 @@
     <version>1</version>
   </parent>
   <artifactId>test-kit</artifactId>
-  <description>The test kit beside the shaded client and Spring Boot.</description>
+  <description>The test kit beside the shaded client and Spring Boot 3.5, whose Netty is replaced.</description>
 
   <dependencyManagement>
     <dependencies>
       <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>4.2.22.Final</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>
-        <version>3.5.7</version>
+        <version>3.5.16</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the libraries that an application's build has chosen. An older protobuf, and some mixtures of releases of gRPC
- * or Netty, fail deep inside these libraries, with errors that do not name the cause.
+ * Checks the libraries that an application's build has chosen. An older protobuf or Netty, and some mixtures of
+ * releases of gRPC or Netty, fail deep inside these libraries, with errors that do not name the cause.
  */
 public final class LibraryVersions {
 
@@ -26,6 +26,11 @@ public final class LibraryVersions {
     private static final List<String> NETTY = List.of(
             "io.netty.util.ReferenceCounted", "io.netty.channel.ChannelId", "io.netty.handler.codec.http2.Http2Error");
 
+    /** The first release of gRPC whose transport needs {@link #CUMULATOR}, which an older Netty lacks. */
+    private static final Runtime.Version GRPC_WITH_CUMULATOR = Runtime.Version.parse("1.86");
+
+    private static final String CUMULATOR = "io.netty.handler.codec.AdaptiveCumulator";
+
     private static final AtomicBoolean CHECKED = new AtomicBoolean();
 
     private LibraryVersions() {}
@@ -33,7 +38,7 @@ public final class LibraryVersions {
     /**
      * Warns of a mixture, at most once per process and library. Call it before any generated class is initialized.
      *
-     * @throws RingKvException {@code UNSUPPORTED_LIBRARY} if protobuf is too old
+     * @throws RingKvException {@code UNSUPPORTED_LIBRARY} if protobuf or Netty is too old
      */
     public static void check() {
         if (!CHECKED.getAndSet(true)) {
@@ -44,12 +49,24 @@ public final class LibraryVersions {
             // Generated code checks protobuf's version when it is initialized.
             Consistency[] unused = Consistency.values();
         } catch (LinkageError e) {
-            throw RingKvException.builder(ErrorCode.UNSUPPORTED_LIBRARY)
-                    .sentence("The application's protobuf-java is older than the one that ringkv-client needs")
-                    .advice("Depend on ringkv-client-shaded instead, or upgrade protobuf-java")
-                    .cause(e)
-                    .build();
+            throw tooOld("protobuf-java").cause(e).build();
         }
+        if (find(CUMULATOR).isEmpty() && needsCumulator()) {
+            throw tooOld("Netty").build();
+        }
+    }
+
+    private static boolean needsCumulator() {
+        return releaseOf(GRPC.getLast())
+                .filter(release -> release.matches("1\\.[1-9]\\d*"))
+                .filter(release -> Runtime.Version.parse(release).compareTo(GRPC_WITH_CUMULATOR) >= 0)
+                .isPresent();
+    }
+
+    private static RingKvException.Builder tooOld(String library) {
+        return RingKvException.builder(ErrorCode.UNSUPPORTED_LIBRARY)
+                .sentence("The application's " + library + " is older than the one that ringkv-client needs")
+                .advice("Depend on ringkv-client-shaded instead, or upgrade " + library);
     }
 
     private static void warnIfMixed(String library, List<String> classes, String bom) {
@@ -67,10 +84,14 @@ public final class LibraryVersions {
 
     /** The major and minor version in the manifest of the class's jar; empty if it has none. */
     private static Optional<String> releaseOf(String className) {
+        return find(className)
+                .map(type -> type.getPackage().getImplementationVersion())
+                .map(version -> version.replaceFirst("^(\\d+\\.\\d+).*", "$1"));
+    }
+
+    private static Optional<Class<?>> find(String className) {
         try {
-            Class<?> type = Class.forName(className, false, LibraryVersions.class.getClassLoader());
-            return Optional.ofNullable(type.getPackage().getImplementationVersion())
-                    .map(version -> version.replaceFirst("^(\\d+\\.\\d+).*", "$1"));
+            return Optional.of(Class.forName(className, false, LibraryVersions.class.getClassLoader()));
         } catch (ClassNotFoundException e) {
             return Optional.empty();
         }

@@ -93,7 +93,8 @@ final class ApplicationsIT {
         "protobuf-4, , protobuf-java-4.32.",
         "grpc, WithGrpc, grpc-netty-1.64.",
         "shaded, WithGrpc, protobuf-java-3.21.",
-        "test-kit, WithCluster, netty-transport-4.1."
+        "test-kit, WithCluster, netty-transport-4.2.",
+        "junit-6, WithJUnit, junit-jupiter-engine-6."
     })
     void runsBesideItsOwnLibraries(String project, @Nullable String program, String jar, EmbeddedCluster cluster)
             throws IOException {
@@ -113,6 +114,14 @@ final class ApplicationsIT {
             assertThat(run.err())
                     .contains("event=mixed-library-versions library=gRPC versions=1.64,", "grpc-bom")
                     .contains("UNSUPPORTED_LIBRARY", "protobuf-java is older", "Depend on ringkv-client-shaded");
+        }
+    }
+
+    @Test
+    void theClientNamesAnOldNettyAndTheWayOut(EmbeddedCluster cluster) throws IOException {
+        try (CommandRun run = start(classPath("old-netty"), "OnlyConnect", cluster)) {
+            assertThat(run.exitCode()).isNotZero();
+            assertThat(run.err()).contains("UNSUPPORTED_LIBRARY", "Netty is older", "Depend on ringkv-client-shaded");
         }
     }
 
