@@ -1,8 +1,5 @@
 package io.ringkv.cli.admin;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.cli.command.ClientCommand;
 import io.ringkv.cli.command.Console;
@@ -19,6 +16,12 @@ import java.nio.file.Path;
 import java.util.Base64;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.json.JsonFactory;
 
 /** Implements {@code ringkv apply FILE}. */
 @Command(
@@ -61,19 +64,21 @@ public final class ApplyCommand extends ClientCommand {
     }
 
     private static ChangeRequest read(InputStream in) throws IOException {
-        try (JsonParser json = new JsonFactory().createParser(in)) {
+        try (JsonParser json = new JsonFactory().createParser(ObjectReadContext.empty(), in)) {
             if (json.nextToken() == JsonToken.START_OBJECT) {
-                for (String field = json.nextFieldName(); field != null; field = json.nextFieldName()) {
+                for (String field = json.nextName(); field != null; field = json.nextName()) {
                     json.nextToken();
                     if (field.equals(PlanReport.APPLY)) {
-                        return ChangeRequest.parseFrom(Base64.getDecoder().decode(json.getText()));
+                        return ChangeRequest.parseFrom(Base64.getDecoder().decode(json.getString()));
                     }
                     json.skipChildren();
                 }
             }
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             throw new RingKvException(ErrorCode.INPUT_MALFORMED, "The plan is damaged", e);
-        } catch (com.fasterxml.jackson.core.JsonProcessingException e) {
+        } catch (JacksonIOException e) {
+            throw e.getCause();
+        } catch (JacksonException e) {
             throw new RingKvException(ErrorCode.INPUT_MALFORMED, "The plan is not valid JSON", e);
         }
         throw RingKvException.builder(ErrorCode.INPUT_MALFORMED)

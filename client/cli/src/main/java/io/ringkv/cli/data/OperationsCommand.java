@@ -5,10 +5,9 @@ import io.ringkv.client.Batch;
 import io.ringkv.client.BatchResult;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
+import io.ringkv.common.text.TextEncoding;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +61,7 @@ abstract class OperationsCommand extends WriteCommand {
 
     private List<String> standardInput() throws IOException {
         try (BufferedReader lines =
-                new BufferedReader(new InputStreamReader(context().in(), StandardCharsets.UTF_8))) {
+                new BufferedReader(TextEncoding.utf8Reader(context().in()))) {
             return lines.lines().toList();
         }
     }

@@ -6,9 +6,9 @@ import io.ringkv.cli.command.Console;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.TextEncoding;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.io.Reader;
 import java.nio.charset.StandardCharsets;
@@ -86,7 +86,7 @@ public final class Shell {
     }
 
     private int runScript(Console console, Syntax syntax) throws IOException {
-        Reader in = new BufferedReader(new InputStreamReader(context.in(), StandardCharsets.UTF_8));
+        Reader in = new BufferedReader(TextEncoding.utf8Reader(context.in()));
         Interpreter interpreter = interpreter(false);
         for (long number = 1; !interpreter.hasQuit(); number++) {
             String line = readLine(in, number);
@@ -108,7 +108,7 @@ public final class Shell {
     private @Nullable String readLine(Reader in, long number) throws IOException {
         StringBuilder line = new StringBuilder();
         int c = in.read();
-        if ((number == 1 && c == '\uFEFF') || (afterCarriageReturn && c == '\n')) {
+        if (afterCarriageReturn && c == '\n') {
             c = in.read();
         }
         for (; c >= 0 && c != '\n' && c != '\r'; c = in.read()) {

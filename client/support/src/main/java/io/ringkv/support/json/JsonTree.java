@@ -1,16 +1,18 @@
 package io.ringkv.support.json;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import java.io.BufferedOutputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.PrettyPrinter;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.DefaultPrettyPrinter;
 
 /**
  * Writes trees of maps, lists, strings, numbers and booleans as JSON text. Other objects are written as their text.
@@ -24,31 +26,37 @@ public final class JsonTree {
 
     private static final int BUFFER_BYTES = 1 << 16;
 
+    /** Jackson's defaults would change the bytes of the output, such as the escapes of surrogate pairs. */
     private static final JsonFactory FACTORY =
-            JsonFactory.builder().disable(JsonWriteFeature.ESCAPE_NON_ASCII).build();
+            JsonFactory.builderWithJackson2Defaults().build();
+
+    private static final ObjectWriteContext INDENTED = new ObjectWriteContext.Base() {
+        @Override
+        public PrettyPrinter getPrettyPrinter() {
+            return new DefaultPrettyPrinter();
+        }
+    };
 
     private JsonTree() {}
 
     /** On one line. */
     public static String compact(Object tree) {
-        return render(tree, false);
+        return render(tree, ObjectWriteContext.empty());
     }
 
     /** Writes the tree as one line of UTF-8, with its line end. */
     public static byte[] line(Object tree) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        try (JsonGenerator json = FACTORY.createGenerator(out)) {
+        try (JsonGenerator json = FACTORY.createGenerator(ObjectWriteContext.empty(), out)) {
             write(json, tree);
             json.writeRaw('\n');
-        } catch (IOException e) {
-            throw new UncheckedIOException(e); // an array does not fail
         }
         return out.toByteArray();
     }
 
     /** Indented, for a document that a person may read. */
     public static String pretty(Object tree) {
-        return render(tree, true);
+        return render(tree, INDENTED);
     }
 
     /**
@@ -58,32 +66,30 @@ public final class JsonTree {
      */
     public static void prettyTo(OutputStream out, Object tree) throws IOException {
         OutputStream buffer = new BufferedOutputStream(out, BUFFER_BYTES);
-        JsonGenerator json = FACTORY.createGenerator(buffer);
-        json.useDefaultPrettyPrinter();
-        write(json, tree);
-        json.close();
+        try {
+            JsonGenerator json = FACTORY.createGenerator(INDENTED, buffer);
+            write(json, tree);
+            json.close();
+        } catch (JacksonIOException e) {
+            throw e.getCause();
+        }
     }
 
-    private static String render(Object tree, boolean indented) {
+    private static String render(Object tree, ObjectWriteContext layout) {
         StringWriter text = new StringWriter();
-        try (JsonGenerator json = FACTORY.createGenerator(text)) {
-            if (indented) {
-                json.useDefaultPrettyPrinter();
-            }
+        try (JsonGenerator json = FACTORY.createGenerator(layout, text)) {
             write(json, tree);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e); // a StringWriter does not fail
         }
         return text.toString();
     }
 
-    private static void write(JsonGenerator json, @Nullable Object node) throws IOException {
+    private static void write(JsonGenerator json, @Nullable Object node) {
         if (node == null) {
             json.writeNull();
         } else if (node instanceof Map<?, ?> map) {
             json.writeStartObject();
             for (Map.Entry<?, ?> field : map.entrySet()) {
-                json.writeFieldName(String.valueOf(field.getKey()));
+                json.writeName(String.valueOf(field.getKey()));
                 write(json, field.getValue());
             }
             json.writeEndObject();

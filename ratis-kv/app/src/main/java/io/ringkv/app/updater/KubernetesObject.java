@@ -1,10 +1,7 @@
 package io.ringkv.app.updater;
 
-import io.ringkv.client.Bytes;
-import io.ringkv.common.error.RingKvException;
-import io.ringkv.gateway.json.Json;
+import io.ringkv.support.json.JsonTreeReader;
 import java.io.IOException;
-import java.math.BigInteger;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,8 +12,6 @@ import org.jspecify.annotations.Nullable;
  * never a default.
  */
 final class KubernetesObject {
-    private static final int DEPTH_MAX = 64;
-
     private final String name;
     private final @Nullable Object tree;
 
@@ -26,12 +21,17 @@ final class KubernetesObject {
     }
 
     static KubernetesObject parse(String name, String json) throws IOException {
+        String notAnObject = "The reply for " + name + " is not a JSON object";
+        Object tree;
         try {
-            return new KubernetesObject(
-                    name, Json.parseAll(Bytes.utf8(json), DEPTH_MAX).get(0));
-        } catch (RingKvException e) {
-            throw new IOException("The reply for " + name + " is not a JSON object", e);
+            tree = JsonTreeReader.read(json);
+        } catch (IOException e) {
+            throw new IOException(notAnObject, e);
         }
+        if (!(tree instanceof Map)) {
+            throw new IOException(notAnObject);
+        }
+        return new KubernetesObject(name, tree);
     }
 
     boolean has(String... path) {
@@ -51,8 +51,8 @@ final class KubernetesObject {
     }
 
     int number(String... path) throws IOException {
-        return find(BigInteger.class, path)
-                .filter(number -> number.signum() >= 0 && number.bitLength() < Integer.SIZE)
+        return find(Long.class, path)
+                .filter(number -> number >= 0 && number <= Integer.MAX_VALUE)
                 .orElseThrow(() -> missing(path))
                 .intValue();
     }

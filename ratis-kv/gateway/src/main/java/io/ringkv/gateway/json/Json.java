@@ -1,17 +1,11 @@
 package io.ringkv.gateway.json;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadFeature;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.TextEncoding;
 import io.ringkv.memory.MemoryAccount;
 import io.ringkv.support.json.JsonTree;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -20,6 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Reads JSON requests as trees of maps, lists, strings, numbers and booleans, and builds the trees of replies, which
@@ -39,7 +40,7 @@ public final class Json {
 
     /** Field names are not cached, because clients choose them. */
     private static final JsonFactory FACTORY = JsonFactory.builder()
-            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
             .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
             .build();
 
@@ -127,7 +128,8 @@ public final class Json {
 
     private List<Map<String, @Nullable Object>> readObjects(Bytes utf8, boolean takesSeveral) {
         String text = utf8.asUtf8().orElseThrow(() -> malformed("is not valid UTF-8"));
-        try (JsonParser json = FACTORY.createParser(text.startsWith("\uFEFF") ? text.substring(1) : text)) {
+        try (JsonParser json =
+                FACTORY.createParser(ObjectReadContext.empty(), TextEncoding.withoutLeadingMarks(text))) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
                 throw malformed("is not an object");
             }
@@ -139,18 +141,16 @@ public final class Json {
                 throw malformed("continues after the object");
             }
             return objects;
-        } catch (JsonProcessingException e) {
+        } catch (JacksonException e) {
             String where = e.getLocation() == null
                     ? ""
                     : " at character " + (e.getLocation().getCharOffset() + 1);
             String why = e.getOriginalMessage().replaceFirst("(?s) \\((start marker|for \\w+ starting) at .*", "");
             throw malformed("is malformed" + where + ": " + why.substring(0, Math.min(why.length(), 200)));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
     }
 
-    private Map<String, @Nullable Object> readObject(JsonParser json, int depth) throws IOException {
+    private Map<String, @Nullable Object> readObject(JsonParser json, int depth) {
         Map<String, @Nullable Object> object = new LinkedHashMap<>();
         while (json.nextToken() != JsonToken.END_OBJECT) {
             String name = json.currentName();
@@ -160,7 +160,7 @@ public final class Json {
         return object;
     }
 
-    private @Nullable Object read(JsonParser json, int depth) throws IOException {
+    private @Nullable Object read(JsonParser json, int depth) {
         JsonToken token = json.currentToken();
         if (++values > VALUES_MAX) {
             throw malformed("has more than " + VALUES_MAX + " values");
@@ -177,7 +177,7 @@ public final class Json {
         }
         return switch (token) {
             case START_OBJECT -> readObject(json, depth);
-            case VALUE_STRING -> json.getText();
+            case VALUE_STRING -> json.getString();
             case VALUE_NUMBER_INT -> json.getBigIntegerValue();
             case VALUE_NUMBER_FLOAT -> json.getDoubleValue();
             case VALUE_TRUE, VALUE_FALSE -> json.getBooleanValue();

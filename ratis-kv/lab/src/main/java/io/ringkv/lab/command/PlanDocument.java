@@ -3,6 +3,7 @@ package io.ringkv.lab.command;
 import io.ringkv.cli.command.Console;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.TextEncoding;
 import io.ringkv.lab.run.LoadOptions;
 import io.ringkv.lab.run.RunPlan;
 import io.ringkv.lab.schedule.Fault;
@@ -11,7 +12,7 @@ import io.ringkv.lab.schedule.Target;
 import io.ringkv.lab.workload.WorkloadKind;
 import io.ringkv.support.build.BuildVersion;
 import io.ringkv.support.json.JsonTree;
-import io.ringkv.testing.lab.file.JsonReader;
+import io.ringkv.support.json.JsonTreeReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -115,7 +116,7 @@ record PlanDocument(
     static PlanDocument read(Path directory, String name) throws IOException {
         Path file = directory.resolve(FILE);
         try {
-            if (JsonReader.read(Files.readString(file)) instanceof Map<?, ?> map) {
+            if (JsonTreeReader.read(TextEncoding.decode(Files.readAllBytes(file))) instanceof Map<?, ?> map) {
                 return of(map, name);
             }
             throw new IOException("the JSON value is not an object");
@@ -158,7 +159,7 @@ record PlanDocument(
                 schedule,
                 sabotage,
                 "nodes".equals(map.get("layout")),
-                "true".equals(map.get("archive")));
+                map.get("archive") instanceof Boolean archive && archive);
     }
 
     private static Fault fault(Map<?, ?> map) {

@@ -7,7 +7,7 @@ import io.ringkv.lab.workload.call.Access.WorkloadCall;
 import io.ringkv.lab.workload.call.Answer;
 import io.ringkv.lab.workload.call.CommandProcess;
 import io.ringkv.lab.workload.call.FreshNames;
-import io.ringkv.testing.lab.file.JsonReader;
+import io.ringkv.support.json.JsonTreeReader;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import java.io.IOException;
@@ -154,7 +154,7 @@ public final class CommandWorkload implements Workload {
     /** What was there is known if the document has it, or says that there was nothing. */
     private static Answer refusal(CommandProcess ended) {
         try {
-            if (JsonReader.read(ended.out()) instanceof Map<?, ?> refused) {
+            if (JsonTreeReader.read(ended.out()) instanceof Map<?, ?> refused) {
                 if (refused.get("value") instanceof String value) {
                     return Answer.refused(Datum.of(value));
                 }

@@ -33,8 +33,7 @@ record ConfigText(String content, Charset charset) {
             bytes = readAll(new GZIPInputStream(new ByteArrayInputStream(bytes)));
         }
         Charset charset = TextEncoding.of(bytes);
-        String text = new String(bytes, charset);
-        String content = (text.startsWith("\ufeff") ? text.substring(1) : text)
+        String content = TextEncoding.withoutLeadingMarks(new String(bytes, charset))
                 .lines()
                 .map(line -> withPlainSpaces(line.stripTrailing()) + "\n")
                 .collect(Collectors.joining());

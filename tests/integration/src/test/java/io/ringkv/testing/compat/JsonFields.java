@@ -2,9 +2,6 @@ package io.ringkv.testing.compat;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.ringkv.cli.Main;
 import io.ringkv.cli.command.CliContext;
 import io.ringkv.client.RingKvClient;
@@ -22,6 +19,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** Runs commands against an embedded cluster and lists their exit codes and the path and type of each JSON field. */
 final class JsonFields {
@@ -293,7 +294,7 @@ final class JsonFields {
     }
 
     static void addFields(String path, String json, Set<String> lines) throws IOException {
-        try (JsonParser parser = new JsonFactory().createParser(json)) {
+        try (JsonParser parser = new JsonFactory().createParser(ObjectReadContext.empty(), json)) {
             while (parser.nextToken() != null) {
                 addValue(path + " $", parser, lines);
             }

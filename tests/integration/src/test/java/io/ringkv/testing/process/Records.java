@@ -1,8 +1,5 @@
 package io.ringkv.testing.process;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.ringkv.client.Bytes;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -13,6 +10,10 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Random;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** Files of records, one JSON object per line, and what they hold. */
 final class Records {
@@ -52,10 +53,10 @@ final class Records {
 
     private static Map<String, String> fields(String line) throws IOException {
         Map<String, String> fields = new LinkedHashMap<>();
-        try (JsonParser parser = JSON.createParser(line)) {
+        try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), line)) {
             JsonToken unused = parser.nextToken();
-            for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
-                fields.put(name, parser.nextTextValue());
+            for (String name = parser.nextName(); name != null; name = parser.nextName()) {
+                fields.put(name, parser.nextStringValue());
             }
         }
         return fields;

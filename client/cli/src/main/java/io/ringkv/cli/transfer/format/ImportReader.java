@@ -2,13 +2,12 @@ package io.ringkv.cli.transfer.format;
 
 import static io.ringkv.cli.command.RingKvTask.refuseIf;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
@@ -66,7 +65,9 @@ public final class ImportReader implements RecordSource {
         ExportMatch match = mayBeTable ? ExportMatch.of(input) : ExportMatch.NONE;
         Charset charset = options.encoding != null
                 ? charsetNamed(options.encoding)
-                : match == ExportMatch.EXACT ? UTF_8 : charsetOf(signature(input));
+                : match == ExportMatch.EXACT
+                        ? UTF_8
+                        : TextEncoding.ofData(signature(input).getBytes(ISO_8859_1));
         InputText text = new InputText(input, charset);
         String start = start(text);
         if (match == ExportMatch.NONE) {
@@ -108,17 +109,6 @@ public final class ImportReader implements RecordSource {
                     .advice("Use a name such as utf-8, utf-16le, windows-1252 or binary")
                     .build();
         }
-    }
-
-    /** By the byte order mark, or by the zero bytes of two Latin characters. */
-    private static Charset charsetOf(String signature) {
-        if (signature.matches("\\xff\\xfe\\x00\\x00|\\x00\\x00\\xfe\\xff")) {
-            return Charset.forName("UTF-32");
-        }
-        if (signature.matches("(?s)\\xff\\xfe.*|([\\s -~]\\x00){2}")) {
-            return UTF_16LE;
-        }
-        return signature.matches("(?s)\\xfe\\xff.*|(\\x00[\\s -~]){2}") ? UTF_16BE : UTF_8;
     }
 
     /** The first characters: enough of them to tell whether they begin JSON. */

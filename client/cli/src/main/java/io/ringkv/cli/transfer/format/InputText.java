@@ -3,11 +3,9 @@ package io.ringkv.cli.transfer.format;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.google.common.base.CharMatcher;
 import io.ringkv.client.Bytes;
+import io.ringkv.common.text.TextEncoding;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.PushbackReader;
 import java.io.Reader;
 import java.nio.charset.Charset;
 import java.nio.charset.CharsetDecoder;
@@ -27,13 +25,6 @@ record InputText(ImportInput input, @Nullable Charset charset) {
      */
     private static final String UNDECODABLE = String.valueOf(Character.MAX_LOW_SURROGATE);
 
-    static final int BYTE_ORDER_MARK = 0xfeff;
-
-    /** Removes the marks at the start of a line, where concatenated files have them. */
-    static String withoutByteOrderMarks(String line) {
-        return CharMatcher.is((char) BYTE_ORDER_MARK).trimLeadingFrom(line);
-    }
-
     /** Starts a pass after the byte order mark; see {@link ImportInput#open}. */
     Reader open(boolean preview) throws IOException {
         CharsetDecoder decoder = (charset == null ? ISO_8859_1 : charset)
@@ -41,20 +32,7 @@ record InputText(ImportInput input, @Nullable Charset charset) {
                 .onMalformedInput(CodingErrorAction.REPLACE)
                 .onUnmappableCharacter(CodingErrorAction.REPLACE)
                 .replaceWith(UNDECODABLE);
-        PushbackReader reader = new PushbackReader(new InputStreamReader(input.open(preview), decoder));
-        try {
-            int first = reader.read();
-            while (first == BYTE_ORDER_MARK) {
-                first = reader.read();
-            }
-            if (first >= 0) {
-                reader.unread(first);
-            }
-            return reader;
-        } catch (IOException e) {
-            reader.close();
-            throw e;
-        }
+        return TextEncoding.reader(input.open(preview), decoder);
     }
 
     /** The bytes to store for a key or value in the given line. */

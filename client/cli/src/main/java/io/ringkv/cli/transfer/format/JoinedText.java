@@ -1,5 +1,6 @@
 package io.ringkv.cli.transfer.format;
 
+import io.ringkv.common.text.TextEncoding;
 import java.io.IOException;
 import java.io.Reader;
 
@@ -24,7 +25,7 @@ abstract class JoinedText extends Reader {
                 // No string spans lines, so a quote in a comment has no lasting effect.
                 inString = c != '\n' && c != '\r' && inString != (c == '"' && !escaped);
                 escaped = inString && !escaped && c == '\\';
-                return inString || c != InputText.BYTE_ORDER_MARK;
+                return inString || c != TextEncoding.BYTE_ORDER_MARK;
             }
         };
     }
@@ -37,7 +38,7 @@ abstract class JoinedText extends Reader {
 
             @Override
             boolean keeps(char c) {
-                if (atRowStart && c == InputText.BYTE_ORDER_MARK) {
+                if (atRowStart && c == TextEncoding.BYTE_ORDER_MARK) {
                     return false;
                 }
                 if (inQuotes) {

@@ -1,13 +1,5 @@
 package io.ringkv.cli.transfer.format;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.json.JsonReadFeature;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.transfer.format.ImportOptions.Format;
 import io.ringkv.client.Bytes;
@@ -26,6 +18,21 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamWriteConstraints;
+import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.exc.StreamWriteException;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonReadFeature;
 
 /**
  * Reads records from JSON: a sequence or an array of records, an object whose fields are the keys, or the output of
@@ -51,7 +58,7 @@ final class JsonRecords implements RecordParser {
             Pattern.compile(", from `[^`]*`|: enable `.*| \\((start marker at|for \\w+ starting at) .*");
 
     private static final JsonFactory JSON = JsonFactory.builder()
-            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
             .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS)
             .enable(JsonReadFeature.ALLOW_YAML_COMMENTS)
             .enable(JsonReadFeature.ALLOW_TRAILING_COMMA)
@@ -59,6 +66,8 @@ final class JsonRecords implements RecordParser {
                     .maxStringLength(MAX_RECORD_CHARS)
                     .maxNestingDepth(MAX_DEPTH)
                     .build())
+            .streamWriteConstraints(
+                    StreamWriteConstraints.builder().maxNestingDepth(MAX_DEPTH).build())
             .build();
 
     private final InputText text;
@@ -81,8 +90,10 @@ final class JsonRecords implements RecordParser {
 
     @Override
     public void parse(Reader in, RecordSource.Sink sink) throws IOException, InterruptedException {
-        try (JsonParser parser = JSON.createParser(JoinedText.ofJson(in))) {
+        try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), JoinedText.ofJson(in))) {
             new Pass(parser, sink).read();
+        } catch (JacksonIOException e) {
+            throw e.getCause();
         }
     }
 
@@ -105,12 +116,12 @@ final class JsonRecords implements RecordParser {
                         .orElse(null);
     }
 
-    private static String json(Map<String, Field> fields) throws IOException {
+    private static String json(Map<String, Field> fields) {
         StringWriter json = new StringWriter();
-        try (JsonGenerator out = JSON.createGenerator(json)) {
+        try (JsonGenerator out = JSON.createGenerator(ObjectWriteContext.empty(), json)) {
             out.writeStartObject();
             for (Map.Entry<String, Field> entry : fields.entrySet()) {
-                out.writeFieldName(entry.getKey());
+                out.writeName(entry.getKey());
                 Field field = entry.getValue();
                 if (field.token() == JsonToken.VALUE_STRING) {
                     out.writeString(field.text());
@@ -135,7 +146,7 @@ final class JsonRecords implements RecordParser {
             this.sink = sink;
         }
 
-        void read() throws IOException, InterruptedException {
+        void read() throws InterruptedException {
             try {
                 for (boolean first = true; parser.nextToken() != null; first = false) {
                     if (parser.currentToken() == JsonToken.START_ARRAY) {
@@ -144,8 +155,8 @@ final class JsonRecords implements RecordParser {
                         readObject(first && detectsForm() && !options.choosesColumns(), false);
                     }
                 }
-            } catch (JsonProcessingException e) {
-                JsonLocation at = e.getLocation() == null ? parser.currentLocation() : e.getLocation();
+            } catch (StreamReadException | StreamWriteException | StreamConstraintsException e) {
+                TokenStreamLocation at = e.getLocation() == null ? parser.currentLocation() : e.getLocation();
                 String cause = JACKSON_DETAIL.matcher(e.getOriginalMessage()).replaceAll("");
                 boolean isLater = objectLine > 0 && objectLine < at.getLineNr();
                 throw InputMessages.malformed(
@@ -157,19 +168,19 @@ final class JsonRecords implements RecordParser {
             }
         }
 
-        private void readArray(boolean etcd) throws IOException, InterruptedException {
+        private void readArray(boolean etcd) throws InterruptedException {
             while (parser.nextToken() != JsonToken.END_ARRAY) {
                 readObject(false, etcd);
             }
         }
 
         /** Keeps the fields until it is clear whether they are those of one record, or each is a record. */
-        private void readObject(boolean mayBeMap, boolean etcd) throws IOException, InterruptedException {
+        private void readObject(boolean mayBeMap, boolean etcd) throws InterruptedException {
             long line = line();
             if (parser.currentToken() != JsonToken.START_OBJECT) {
                 throw InputMessages.malformed(
                         line,
-                        "has " + InputMessages.excerpt(parser.getText()) + " where a JSON object must begin",
+                        "has " + InputMessages.excerpt(parser.getString()) + " where a JSON object must begin",
                         "Write a record as {\"key\": \"k\", \"value\": \"v\"}");
             }
             objectLine = line;
@@ -177,7 +188,7 @@ final class JsonRecords implements RecordParser {
             boolean isMap = options.format == Format.OBJECT;
             boolean hasList = false;
             long chars = 0;
-            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
                 String name = parser.currentName();
                 if (parser.nextToken() == JsonToken.START_ARRAY && !isMap && !etcd && isList(name, fields)) {
                     hasList = true;
@@ -227,19 +238,19 @@ final class JsonRecords implements RecordParser {
         }
 
         /** Numbers keep their spelling. */
-        private Field readValue() throws IOException {
+        private Field readValue() {
             JsonToken first = parser.currentToken();
             long line = line();
             if (first.isScalarValue()) {
-                return new Field(parser.getText(), first, line);
+                return new Field(parser.getString(), first, line);
             }
             StringWriter json = new StringWriter();
-            try (JsonGenerator out = JSON.createGenerator(json)) {
+            try (JsonGenerator out = JSON.createGenerator(ObjectWriteContext.empty(), json)) {
                 int depth = 0;
                 do {
                     JsonToken token = parser.currentToken();
                     if (token.isNumeric()) {
-                        out.writeNumber(parser.getText());
+                        out.writeNumber(parser.getString());
                     } else {
                         out.copyCurrentEvent(parser);
                     }
@@ -272,7 +283,7 @@ final class JsonRecords implements RecordParser {
         }
 
         private void emitRecord(Map<String, Field> fields, long line, boolean inEtcdList, boolean mayBeMap)
-                throws IOException, InterruptedException {
+                throws InterruptedException {
             boolean etcd = inEtcdList
                     || options.format == Format.ETCD
                     || (detectsForm() && fields.containsKey("create_revision") && fields.containsKey("mod_revision"));

@@ -3,6 +3,7 @@ package io.ringkv.cli.transfer.format;
 import io.ringkv.cli.transfer.format.ImportOptions.Format;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.TextEncoding;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.CharBuffer;
@@ -47,7 +48,7 @@ record SettingsDialect(Format format, boolean guessed) {
     private static @Nullable SettingsDialect guess(String sample, ImportOptions options) {
         List<String> lines = sample.lines()
                 .skip(options.linesToSkip())
-                .map(line -> InputText.withoutByteOrderMarks(line).stripLeading())
+                .map(line -> TextEncoding.withoutLeadingMarks(line).stripLeading())
                 .filter(line -> !line.isEmpty() && !line.startsWith("#") && !line.startsWith("!"))
                 .limit(SAMPLE_LINES)
                 .toList();

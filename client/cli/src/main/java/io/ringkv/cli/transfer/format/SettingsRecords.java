@@ -3,6 +3,7 @@ package io.ringkv.cli.transfer.format;
 import io.ringkv.cli.transfer.format.ImportOptions.Format;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.TextEncoding;
 import java.io.IOException;
 import java.io.LineNumberReader;
 import java.io.Reader;
@@ -99,8 +100,8 @@ final class SettingsRecords implements RecordParser {
                 if (line == null) {
                     return null;
                 }
-                line = InputText.withoutByteOrderMarks(line);
-                if (line.indexOf(InputText.BYTE_ORDER_MARK) >= 0) {
+                line = TextEncoding.withoutLeadingMarks(line);
+                if (line.indexOf(TextEncoding.BYTE_ORDER_MARK) >= 0) {
                     throw malformed("contains a byte order mark", InputMessages.END_EACH_FILE);
                 }
                 if (linesRead > linesToSkip

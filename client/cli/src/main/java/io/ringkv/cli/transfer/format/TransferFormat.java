@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import de.siegmar.fastcsv.writer.CsvWriter;
 import de.siegmar.fastcsv.writer.QuoteStrategies;
 import io.ringkv.client.Bytes;
+import io.ringkv.common.text.TextEncoding;
 import io.ringkv.support.json.JsonTree;
 import java.io.StringWriter;
 import java.util.Locale;
@@ -23,10 +24,13 @@ public enum TransferFormat {
     /** An array of the objects of {@link #JSONL}. */
     JSON("[", "\n]\n"),
     /** RFC 4180 with {@link FieldEncodings}. Excel reads UTF-8 only after a byte order mark. */
-    CSV("\ufeffkey,value," + FieldEncodings.KEY_ENCODING + "," + FieldEncodings.VALUE_ENCODING + "\r\n", "");
+    CSV(
+            TextEncoding.BYTE_ORDER_MARK + "key,value," + FieldEncodings.KEY_ENCODING + ","
+                    + FieldEncodings.VALUE_ENCODING + "\r\n",
+            "");
 
     private static final String GZIP = ".gz";
-    private static final Bytes BYTE_ORDER_MARK = Bytes.utf8("\ufeff");
+    private static final Bytes BYTE_ORDER_MARK = Bytes.utf8(String.valueOf(TextEncoding.BYTE_ORDER_MARK));
 
     private final String start;
     private final String end;

@@ -1,8 +1,5 @@
 package io.ringkv.gateway.script.lua;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import java.io.IOException;
 import java.util.HexFormat;
 import java.util.List;
 import org.luaj.vm2.Buffer;
@@ -10,11 +7,20 @@ import org.luaj.vm2.LuaError;
 import org.luaj.vm2.LuaString;
 import org.luaj.vm2.LuaTable;
 import org.luaj.vm2.LuaValue;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.json.JsonFactory;
 
 /** The table {@code cjson} of a script. */
 final class LuaJson {
+    /** As in Redis. */
+    private static final int DEPTH_MAX = 1000;
+
     private static final JsonFactory JSON = JsonFactory.builder()
-            .disable(JsonFactory.Feature.INTERN_FIELD_NAMES)
+            .streamReadConstraints(
+                    StreamReadConstraints.builder().maxNestingDepth(DEPTH_MAX).build())
             .build();
     private static final LuaValue NULL = LuaValue.userdataOf("null");
     private static final String ESCAPED = "\"\\/\b\f\n\r\t";
@@ -28,17 +34,18 @@ final class LuaJson {
                 "encode",
                 LuaFunctions.of(args -> encode(args.checkvalue(1), new Buffer()).tostring()));
         cjson.set("decode", LuaFunctions.of(args -> {
-            try (JsonParser parser = JSON.createParser(LuaText.bytesOf(args.checkstring(1)))) {
+            try (JsonParser parser =
+                    JSON.createParser(ObjectReadContext.empty(), LuaText.bytesOf(args.checkstring(1)))) {
                 LuaValue value = parser.nextToken() == null ? null : decode(parser);
                 return value != null && parser.nextToken() == null ? value : LuaValue.error("Expected one JSON value");
-            } catch (IOException e) {
+            } catch (JacksonException e) {
                 throw new LuaError("Invalid JSON: " + e.getMessage());
             }
         }));
         return cjson;
     }
 
-    private static LuaValue decode(JsonParser parser) throws IOException {
+    private static LuaValue decode(JsonParser parser) {
         return switch (parser.currentToken()) {
             case START_ARRAY, START_OBJECT -> {
                 LuaTable table = new LuaTable();
@@ -48,7 +55,7 @@ final class LuaJson {
                 }
                 yield table;
             }
-            case VALUE_STRING -> LuaText.utf8(parser.getText());
+            case VALUE_STRING -> LuaText.utf8(parser.getString());
             case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> LuaValue.valueOf(parser.getDoubleValue());
             case VALUE_TRUE, VALUE_FALSE -> LuaValue.valueOf(parser.getBooleanValue());
             default -> NULL;

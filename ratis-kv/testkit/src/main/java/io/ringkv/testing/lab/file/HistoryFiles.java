@@ -2,6 +2,7 @@ package io.ringkv.testing.lab.file;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.TextEncoding;
 import io.ringkv.testing.lab.history.History;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
@@ -25,7 +26,8 @@ public final class HistoryFiles {
      * @throws IOException if the file cannot be read
      */
     public static History read(Path file, Dialect dialect) throws IOException {
-        try (BufferedReader in = Files.newBufferedReader(file)) {
+        try (BufferedReader in = new BufferedReader(
+                TextEncoding.reader(Files.newInputStream(file), StandardCharsets.UTF_8.newDecoder()))) {
             return read(in, file.toString(), dialect);
         }
     }

@@ -1,5 +1,6 @@
 package io.ringkv.testing.lab.file;
 
+import io.ringkv.support.json.JsonTreeReader;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Reader;
@@ -33,7 +34,7 @@ final class JsonHistory implements HistorySource {
     }
 
     private static RawEvent event(String text) throws IOException {
-        if (!(JsonReader.read(text) instanceof Map<?, ?> map)) {
+        if (!(JsonTreeReader.read(text) instanceof Map<?, ?> map)) {
             throw new IOException("an event is not a JSON object");
         }
         return new RawEvent(

@@ -1,14 +1,13 @@
 package io.ringkv.testing.lab.file;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Event;
 import io.ringkv.testing.lab.history.FaultEvent;
 import io.ringkv.testing.lab.history.Outcome;
-import java.io.IOException;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** Renders events as JSON objects. Threading: stateless. */
 final class JsonLines {
@@ -19,43 +18,41 @@ final class JsonLines {
 
     static String line(EventOrder.Line line) {
         StringWriter text = new StringWriter(128);
-        try (JsonGenerator json = FACTORY.createGenerator(text)) {
+        try (JsonGenerator json = FACTORY.createGenerator(ObjectWriteContext.empty(), text)) {
             json.writeStartObject();
-            json.writeNumberField("index", line.index());
+            json.writeNumberProperty("index", line.index());
             Event event = line.event();
             FaultEvent fault = line.fault();
             if (event != null) {
                 operation(json, event);
             } else if (fault != null) {
-                json.writeStringField("process", "nemesis");
-                json.writeStringField("type", "info");
-                json.writeStringField("f", fault.function());
-                json.writeFieldName("value");
+                json.writeStringProperty("process", "nemesis");
+                json.writeStringProperty("type", "info");
+                json.writeStringProperty("f", fault.function());
+                json.writeName("value");
                 value(json, fault.value());
-                json.writeNumberField("time", fault.timeNanos());
+                json.writeNumberProperty("time", fault.timeNanos());
             }
             json.writeEndObject();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e); // a StringWriter does not fail
         }
         return text.toString();
     }
 
-    private static void operation(JsonGenerator json, Event event) throws IOException {
-        json.writeNumberField("process", event.process());
+    private static void operation(JsonGenerator json, Event event) {
+        json.writeNumberProperty("process", event.process());
         Outcome outcome = event.outcome();
-        json.writeStringField("type", outcome == null ? "invoke" : outcome.text());
-        json.writeStringField("f", event.function().text());
-        json.writeStringField("key", event.key());
-        json.writeFieldName("value");
+        json.writeStringProperty("type", outcome == null ? "invoke" : outcome.text());
+        json.writeStringProperty("f", event.function().text());
+        json.writeStringProperty("key", event.key());
+        json.writeName("value");
         value(json, event.value());
         if (!event.error().isEmpty()) {
-            json.writeStringField("error", event.error());
+            json.writeStringProperty("error", event.error());
         }
-        json.writeNumberField("time", event.timeNanos());
+        json.writeNumberProperty("time", event.timeNanos());
     }
 
-    private static void value(JsonGenerator json, Datum datum) throws IOException {
+    private static void value(JsonGenerator json, Datum datum) {
         if (datum instanceof Datum.Items several) {
             json.writeStartArray();
             for (Datum part : several.parts()) {
