@@ -26,9 +26,9 @@
     <zookeeper.version>3.10.0</zookeeper.version>
 
     <!-- The peers need older lines of these than RingKV. Their processes get a class path of their own. -->
-    <grpc.version>1.70.0</grpc.version>
-    <netty.version>4.1.119.Final</netty.version>
-    <protobuf.version>3.25.5</protobuf.version>
+    <grpc.version>1.84.0</grpc.version>
+    <netty.version>4.1.138.Final</netty.version>
+    <protobuf.version>3.25.8</protobuf.version>
   </properties>
 
   <dependencyManagement>
