@@ -1,5 +1,6 @@
 package io.ringkv.testing.ratis;
 
+import org.apache.ratis.util.LifeCycle.State;
 import io.ringkv.common.Await;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -14,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * before each fsync and at the end of each truncation. Thread-safe.
  */
 final class PausingStateMachine extends BaseStateMachine {
-    private final @Nullable SnapshotInfo snapshot;
+    private volatile @Nullable SnapshotInfo snapshot;
     private volatile CompletableFuture<Void> fsyncs = CompletableFuture.completedFuture(null);
     private volatile CompletableFuture<Void> truncations = CompletableFuture.completedFuture(null);
 
@@ -26,6 +27,13 @@ final class PausingStateMachine extends BaseStateMachine {
             snapshot = new FileListSnapshotInfo(List.of(), snapshotEnd.getTerm(), snapshotEnd.getIndex());
             setLastAppliedTermIndex(snapshotEnd);
         }
+    }
+
+    /** Holds a snapshot that ends with this entry, and waits for Ratis to load it. */
+    void receiveSnapshot(TermIndex end) {
+        snapshot = new FileListSnapshotInfo(List.of(), end.getTerm(), end.getIndex());
+        setLastAppliedTermIndex(end);
+        List.of(State.STARTING, State.RUNNING, State.PAUSING, State.PAUSED).forEach(getLifeCycle()::transition);
     }
 
     /** The log writer stops before its next fsync, as on a slow disk. */

@@ -1,5 +1,7 @@
 package io.ringkv.testing.ratis;
 
+import org.apache.ratis.server.protocol.TermIndex;
+import io.ringkv.raft.workaround.RatisInternals;
 import static io.ringkv.testing.ratis.ScriptedMember.awaitResult;
 import static io.ringkv.testing.ratis.ScriptedMember.configuration;
 import static io.ringkv.testing.ratis.ScriptedMember.entry;
@@ -28,9 +30,9 @@ class QueuedWritesIT {
             ScriptedMember b = members.create("abc");
             CompletableFuture<AppendEntriesReplyProto> queued = queueAnAppend(b);
 
-            CompletableFuture<Long> purged = b.log().onSnapshotInstalled(SNAPSHOT_INDEX);
+            installSnapshot(b);
             b.logWriter().resumeFsyncs();
-            awaitResult(purged);
+            LogWriterQueue.drain(b.log(), 60_000);
 
             assertThat(b.log().getFlushIndex()).isEqualTo(SNAPSHOT_INDEX);
             assertThat(queued).isNotDone();
@@ -47,10 +49,18 @@ class QueuedWritesIT {
             b.logWriter().resumeFsyncs();
             LogWriterQueue.drain(b.log(), 60_000);
             assertThat(b.log().getFlushIndex()).isEqualTo(2);
-            awaitResult(b.log().onSnapshotInstalled(SNAPSHOT_INDEX));
+            installSnapshot(b);
 
             assertThat(awaitResult(queued).getResult()).isEqualTo(AppendResult.SUCCESS);
         }
+    }
+
+    /** Does what Ratis does after the last chunk of a snapshot. */
+    private static void installSnapshot(ScriptedMember member) throws ReflectiveOperationException {
+        TermIndex end = TermIndex.valueOf(1, SNAPSHOT_INDEX);
+        member.logWriter().receiveSnapshot(end);
+        RatisInternals.method(RatisInternals.STATE.getType(), "reloadStateMachine", TermIndex.class)
+                .invoke(RatisInternals.STATE.get(member.division()), end);
     }
 
     /** Stops the log writer at the fsync of entry 1, and returns the reply to entry 2. */
