@@ -30,6 +30,7 @@ final class OutputFailureTest {
 
     @Test
     void aClosedPipeEndsQuietly() {
+        client.status = client.status.toBuilder().setComplete(true).build();
         client.put(Bytes.utf8("a"), Bytes.utf8("b")).join();
 
         for (String command : new String[] {"export", "scan", "version"}) {

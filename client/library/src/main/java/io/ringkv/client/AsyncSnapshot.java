@@ -4,7 +4,6 @@ import static com.google.common.base.Preconditions.checkState;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.client.operation.OperationRequest.Target;
-import io.ringkv.common.Feature;
 import io.ringkv.common.Sha256;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -60,11 +59,10 @@ public final class AsyncSnapshot implements AutoCloseable {
 
         private static final int UNFINISHED_MILLIS = 60 * 60_000;
 
-        /** Begins a pin. An older server would refuse a field that it does not know. */
-        RetainOp.Builder pinAt(int level) {
-            RetainOp.Builder pin = RetainOp.newBuilder()
-                    .setUndo((this == UNDO || this == WRITING_UNDO) && Feature.BRIEF_HISTORY.isActive(level));
-            return this == WRITING_UNDO && pin.getUndo() ? pin.setForMillis(UNFINISHED_MILLIS) : pin;
+        /** Begins a pin. */
+        RetainOp.Builder pin() {
+            RetainOp.Builder pin = RetainOp.newBuilder().setUndo(this == UNDO || this == WRITING_UNDO);
+            return this == WRITING_UNDO ? pin.setForMillis(UNFINISHED_MILLIS) : pin;
         }
     }
 
@@ -305,7 +303,7 @@ public final class AsyncSnapshot implements AutoCloseable {
     }
 
     private CompletableFuture<Boolean> pin(TokenRange tokens, long revision, boolean release) {
-        RetainOp pin = kind.pinAt(calls.level())
+        RetainOp pin = kind.pin()
                 .setRange(ShardMapMessages.toMessage(tokens))
                 .setReader(record.getReader())
                 .setReaderRevision(revision)

@@ -66,7 +66,7 @@ public final class Backups {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The timeout must be positive, but is " + timeout);
         }
         BackupWriter.Result result = BackupWriter.write(Shards.of(client), directory, base, timeout, Progress.NONE);
-        return summary(result.manifest(), result.closedMirrors());
+        return summary(result.manifest());
     }
 
     /**
@@ -76,17 +76,16 @@ public final class Backups {
      *     names the file
      */
     public static Summary check(Path directory) {
-        Manifest manifest = Backup.check(directory, Progress.NONE).manifest();
-        return summary(manifest, manifest.closedMirrors());
+        return summary(Backup.check(directory, Progress.NONE).manifest());
     }
 
-    private static Summary summary(Manifest manifest, List<String> closedMirrors) {
+    private static Summary summary(Manifest manifest) {
         return new Summary(
                 manifest.id(),
                 manifest.created(),
                 manifest.digest().records(),
                 manifest.fileBytes(),
                 manifest.digest().hex(),
-                closedMirrors);
+                manifest.closedMirrors());
     }
 }

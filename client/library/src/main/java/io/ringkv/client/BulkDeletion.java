@@ -3,12 +3,10 @@ package io.ringkv.client;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
-import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.Span;
 import io.ringkv.rpc.DeleteRangeOp;
 import io.ringkv.rpc.DeletionsOp;
@@ -35,8 +33,6 @@ import java.util.stream.Stream;
  */
 public final class BulkDeletion {
     static final String NO_KEYS = "it has deleted no key";
-    static final String LOW_LEVEL =
-            "a deletion has a record only from feature level " + Feature.DELETION_RECORDS.level();
 
     private final RingKvClient client;
     private final Calls calls;
@@ -76,7 +72,7 @@ public final class BulkDeletion {
         Calls calls = (Calls) ShardCalls.of(client);
         calls.core().checkOpen();
         BulkDeletion deletion = new BulkDeletion(client, calls, keys, id);
-        var unused = calls.withMap(keys.timeout(), deletion::run).whenComplete((count, failure) -> {
+        var unused = calls.withMap(keys.timeout(), _ -> deletion.run()).whenComplete((count, failure) -> {
             if (failure == null) {
                 deletion.deleted.complete(count);
             } else {
@@ -103,14 +99,16 @@ public final class BulkDeletion {
         return offer;
     }
 
-    private CompletableFuture<Long> run(ShardMap map) {
-        if (!Feature.RANGES.isActive(map.activeLevel()) || keys.limit() != 0 || keys.hasSwappedBounds()) {
-            return deleteOneByOne(keys.limit() != 0 ? "a request with a limit deletes its keys one by one" : LOW_LEVEL);
+    private CompletableFuture<Long> run() {
+        if (keys.limit() != 0) {
+            return deleteOneByOne("a request with a limit deletes its keys one by one");
+        } else if (keys.hasSwappedBounds()) {
+            return deleteOneByOne("a request whose start is above its end deletes its keys one by one");
         }
-        if (id == 0 && Feature.DELETION_RECORDS.isActive(map.activeLevel())) {
+        if (id == 0) {
             id = DeletionSteps.newId(calls);
         }
-        offer = id == 0 ? UndoOffer.none(LOW_LEVEL) : UndoOffer.refused(id, "it has not ended");
+        offer = UndoOffer.refused(id, "it has not ended");
         Span all = keys.span();
         return calls.clearing(RangeOperations.sum(calls, all, all.tokens(), keys.timeout(), this::step))
                 .thenCompose(count -> end(count).thenApply(ended -> count))
@@ -140,9 +138,7 @@ public final class BulkDeletion {
 
     private CompletableFuture<RangeOperations.Step> step(Span rest, TokenRange tokens) {
         DeleteRangeOp.Builder step = DeleteRangeOp.newBuilder().setSpan(rest.toMessage(tokens));
-        if (id != 0) {
-            step.getDeletionBuilder().setId(id).addRanges(keys.span().toDeletionRange());
-        }
+        step.getDeletionBuilder().setId(id).addRanges(keys.span().toDeletionRange());
         CompletableFuture<Reply> sent = calls.call(
                 OperationType.OPERATION_TYPE_DELETE_RANGE,
                 step.build(),
@@ -162,8 +158,8 @@ public final class BulkDeletion {
 
     /** Asks the shards whether they keep the values, and has the deletion written to one audit log. Never fails. */
     private CompletableFuture<Boolean> end(long count) {
-        if (id == 0 || count == 0) {
-            offer = count == 0 ? UndoOffer.none(NO_KEYS) : offer;
+        if (count == 0) {
+            offer = UndoOffer.none(NO_KEYS);
             return Calls.done(true);
         }
         // The halves of a split are asked for their parent too.

@@ -8,7 +8,6 @@ import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.client.wiring.CallbackThreads;
 import io.ringkv.client.wiring.ClientCore;
-import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -61,12 +60,6 @@ final class Calls implements ShardCalls {
     /** The same for a write whose keys are not known. */
     <T> CompletableFuture<T> clearing(CompletableFuture<T> write) {
         return cache == null ? write : cache.clearAfter(write);
-    }
-
-    @Override
-    public int level() {
-        ShardMap map = core.router().map();
-        return map == null ? FeatureLevel.LOWEST : map.activeLevel();
     }
 
     Calls intercepted(Interceptor outer) {

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -46,15 +45,13 @@ final class ClientCache {
     private final SetAssociativeCache<Cached> entries;
     private final Optional<Bytes> watchedPrefix;
     private final NanoClock clock;
-    private final BooleanSupplier canValidate;
     private final Counter hits;
     private final Counter misses;
     private long watchesStarted;
     private volatile long watch = NO_WATCH;
     private volatile long heardUntilNanos;
 
-    /** @param canValidate whether all servers accept a cached revision; nothing is cached before that */
-    ClientCache(CacheOptions options, MeterRegistry registry, NanoClock clock, BooleanSupplier canValidate) {
+    ClientCache(CacheOptions options, MeterRegistry registry, NanoClock clock) {
         this.entries = new SetAssociativeCache<>(
                 options.sets(),
                 options.ways(),
@@ -62,7 +59,6 @@ final class ClientCache {
                 cached -> cached.entry.value().size());
         this.watchedPrefix = options.watchedPrefix();
         this.clock = clock;
-        this.canValidate = canValidate;
         this.hits = Counter.builder("ringkv_client_cache_hits_total")
                 .description("Gets whose value came from the cache")
                 .register(registry);
@@ -137,10 +133,9 @@ final class ClientCache {
     @SuppressWarnings("ReferenceEquality") // Whether the entry has been replaced since it was sent.
     private void fill(
             CacheKey slot, @Nullable Cached sent, Optional<KeyValue> read, ReadFreshness freshness, long covering) {
-        boolean isCacheable = read.isPresent() && canValidate.getAsBoolean();
         boolean isLatest = freshness.consistency() == Consistency.LINEARIZABLE;
         entries.fill(slot, (cached, isReserved) -> {
-            if (!isCacheable) {
+            if (read.isEmpty()) {
                 return null;
             }
             Cached filled = new Cached(read.orElseThrow(), freshness, isLatest && isReserved ? covering : NO_WATCH);
@@ -163,11 +158,8 @@ final class ClientCache {
                     new ReadFreshness(
                             result.shard(), Consistency.LINEARIZABLE, result.revision(), OptionalLong.empty()),
                     NO_WATCH);
-            if (canValidate.getAsBoolean()) {
-                entries.write(
-                        keyOf(key),
-                        cached -> cached != null && cached.revision() >= result.revision() ? cached : written);
-            }
+            entries.write(
+                    keyOf(key), cached -> cached != null && cached.revision() >= result.revision() ? cached : written);
             return result;
         });
     }

@@ -7,7 +7,6 @@ import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.client.route.ShardRoute;
 import io.ringkv.client.wiring.ClientCore;
 import io.ringkv.client.wiring.MemberAccess;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
@@ -70,11 +69,7 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
             return new ClusterClient(core);
         }
         ClientCache cache =
-                new ClientCache(caching, options.meterRegistry(), core.loop().clock(), () -> {
-                    // Safe on any thread: the map is immutable, and its level never falls.
-                    ShardMap map = core.router().map();
-                    return map != null && Feature.TRANSACTIONS.isActive(map.activeLevel());
-                });
+                new ClientCache(caching, options.meterRegistry(), core.loop().clock());
         ClusterClient client = new ClusterClient(new Calls(core, cache), cache);
         caching.watchedPrefix()
                 .ifPresent(prefix -> new CacheWatcher(client.calls, client.watches, cache, prefix).start());
@@ -287,11 +282,7 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
     public CompletableFuture<Long> count(ScanRequest keys) {
         core.checkOpen();
         keys.checkedSpan();
-        return calls.withMap(
-                keys.timeout(),
-                map -> !Feature.RANGES.isActive(map.activeLevel())
-                        ? RangeOperations.countByScan(this, keys.withReverse(false))
-                        : RangeOperations.count(calls, keys, tokens -> OptionalLong.empty()));
+        return calls.withMap(keys.timeout(), _ -> RangeOperations.count(calls, keys, tokens -> OptionalLong.empty()));
     }
 
     @Override

@@ -4,7 +4,6 @@ import com.google.common.collect.Lists;
 import com.google.common.math.LongMath;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -85,7 +84,7 @@ public final class Deletion {
     public static boolean fitsHistory(RingKvClient client, ScanRequest keys) {
         ShardMap map = client.blocking().shardMap();
         Map<ShardId, Long> room = new HashMap<>();
-        if (Feature.HISTORY_ROOM.isActive(map.activeLevel()) && !keys.span().isEmpty()) {
+        if (!keys.span().isEmpty()) {
             List<DeletionSteps.Shard> shards = await(DeletionSteps.read(
                             (Calls) ShardCalls.of(client),
                             DeletionSteps.query(keys.span(), 0).setBeforeRevision(1),
@@ -119,13 +118,12 @@ public final class Deletion {
 
     /**
      * Lists the bulk deletions whose ranges overlap a prefix and that the user may read, oldest first. For an admin,
-     * the empty prefix includes those in keyspaces. Needs feature level 6.
+     * the empty prefix includes those in keyspaces.
      *
      * @param ageMax leaves out those that ended longer ago
      */
     public static List<DeletionRecord> list(RingKvClient client, Bytes prefix, Duration ageMax, Duration timeout) {
         DeletionWindow none = none(client, prefix, timeout);
-        requireRecords(levelOf(none.calls(), timeout));
         DeletionSteps steps = await(DeletionSteps.read(
                 none.calls(), DeletionSteps.query(none.span(), 0).setKeyspaces(prefix.isEmpty()), timeout));
         Set<String> recent = steps.distinct().stream()
@@ -139,17 +137,13 @@ public final class Deletion {
 
     /**
      * Makes the shards keep deletions, and returns all with a prefix from now on, by any client. The timeout is that of
-     * each request. Needs feature level 5. From level 6, {@link BulkDeletion} gives an id that has exactly the keys of
-     * one deletion.
+     * each request. {@link BulkDeletion} gives an id that has exactly the keys of one deletion.
      */
     public static Deletion begin(RingKvClient client, Bytes prefix, Duration timeout) {
         return new Deletion(none(client, prefix, timeout).fromNow(), 0, false);
     }
 
-    /**
-     * Returns all deletions with a prefix that the shards have in their history, including those of single keys. Needs
-     * feature level 5.
-     */
+    /** Returns all deletions with a prefix that the shards have in their history, including those of single keys. */
     public static Deletion retained(RingKvClient client, Bytes prefix, Duration timeout) {
         return new Deletion(none(client, prefix, timeout).retained(), 0, true);
     }
@@ -174,18 +168,6 @@ public final class Deletion {
     private static DeletionWindow none(RingKvClient client, Bytes prefix, Duration timeout) {
         LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
         return DeletionWindow.empty((Calls) ShardCalls.of(client), prefix, timeout);
-    }
-
-    private static int levelOf(Calls calls, Duration timeout) {
-        return await(calls.withMap(timeout, Calls::done)).activeLevel();
-    }
-
-    private static void requireRecords(int level) {
-        if (!Feature.DELETION_RECORDS.isActive(level)) {
-            throw Feature.DELETION_RECORDS
-                    .refusal(level, "Recording deletions")
-                    .toException("Find the deletion in the audit log, and undo it by its prefix");
-        }
     }
 
     /**
@@ -216,7 +198,6 @@ public final class Deletion {
      */
     public boolean hasForgottenOlderOnes() {
         return isAllRetained
-                && Feature.DELETION_RECORDS.isActive(levelOf(calls, timeout))
                 && steps(DeletionSteps.query(window.span(), 0).setBeforeRevision(1))
                         .hasForgotten(window.span().tokens(), Long.MAX_VALUE);
     }
@@ -229,16 +210,14 @@ public final class Deletion {
      * @param dryRun whether to report the outcomes without writing; the right to use a lease is then not checked
      * @param outcomes is told of each deleted key, on the calling thread. It is told of none if no shard has a record
      *     of the id
-     * @throws RingKvException HISTORY_GONE if the history lacks some of the keys. From feature level 6 the others have
-     *     then been restored, the message says why keys are missing, and the detail {@code missing} counts them.
-     *     SAFETY_REFUSED, also in a dry run, if a shard has too many pins, or if a keyspace could take only a part of
-     *     the keys and would lose the others from its history
+     * @throws RingKvException HISTORY_GONE if the history lacks some of the keys. The others have then been restored,
+     *     the message says why keys are missing, and the detail {@code missing} counts them. SAFETY_REFUSED, also in a
+     *     dry run, if a shard has too many pins, or if a keyspace could take only a part of the keys and would lose the
+     *     others from its history
      */
     public void undo(Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
-        int level = levelOf(calls, timeout);
-        Undeletion run = new Undeletion(calls, timeout, UndoGuard.at(level), ageMax, dryRun, outcomes);
+        Undeletion run = new Undeletion(calls, timeout, ageMax, dryRun, outcomes);
         if (id != 0) {
-            requireRecords(level);
             DeletionSteps steps = steps(DeletionSteps.query(ALL_KEYS, id).setKeyspaces(true));
             if (steps.shards().stream().anyMatch(shard -> shard.result().getHasHiddenSteps())) {
                 throw new RingKvException(
@@ -249,11 +228,11 @@ public final class Deletion {
                     .filter(step -> !step.getKeyspace().isEmpty())
                     .findFirst()
                     .ifPresentOrElse(
-                            step -> undoInKeyspace(step, level, ageMax, dryRun, outcomes), () -> undoSteps(steps, run));
+                            step -> undoInKeyspace(step, ageMax, dryRun, outcomes), () -> undoSteps(steps, run));
             return;
         }
         window.undo(run);
-        if (isAllRetained && Feature.DELETION_RECORDS.isActive(level)) {
+        if (isAllRetained) {
             checkNoneIsMissing(ageMax, run.runMillis(calls.nanos()));
         }
     }
@@ -287,12 +266,12 @@ public final class Deletion {
     }
 
     private void undoInKeyspace(
-            DeletionStep step, int level, Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
+            DeletionStep step, Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
         if (step.getAgeMillis() > TimeUnit.MILLISECONDS.convert(ageMax)) {
             return;
         }
         KeyspaceUndeletion run = new KeyspaceUndeletion(calls, timeout, step, dryRun, outcomes);
-        if (!DeletionSteps.isKept(step) || !run.restore(level)) {
+        if (!DeletionSteps.isKept(step) || !run.restore()) {
             long missing = Math.max(0, step.getKeys() - run.seenKeys());
             RingKvException.Builder gone = RingKvException.builder(ErrorCode.HISTORY_GONE)
                     .sentence((missing > 0

@@ -1,6 +1,5 @@
 package io.ringkv.client;
 
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.TokenRange;
@@ -21,8 +20,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * All deletions with a prefix between two revisions of each shard. It serves an undo by prefix, and the ids that
- * release 0.5 has printed, which have the form of a snapshot's id. The methods block.
+ * All deletions with a prefix between two revisions of each shard. It serves an undo by prefix, and
+ * {@link Deletion#begin}. Its id has the form of a snapshot's id. The methods block.
  */
 final class DeletionWindow {
     /** All deletions of a user share one pin, so that a series of them leaves the others to snapshots. */
@@ -52,7 +51,6 @@ final class DeletionWindow {
     /** A window without any shard. */
     static DeletionWindow empty(Calls calls, Bytes prefix, Duration timeout) {
         ShardMap map = Deletion.await(calls.withMap(timeout, Calls::done));
-        Feature.RANGES.require(map.activeLevel(), "Undoing a deletion");
         return new DeletionWindow(
                 calls,
                 SnapshotRecord.newBuilder()

@@ -12,12 +12,12 @@ import java.util.concurrent.TimeUnit;
  * leader.
  */
 public sealed interface Expiry {
-    /** At a time of day, by the clock of the shard's leader, so that downtime counts. Needs feature level 3. */
+    /** At a time of day, by the clock of the shard's leader, so that downtime counts. */
     static Expiry at(Instant deadline) {
         return new At(deadline);
     }
 
-    /** After a time to live of 1 ms or more; below feature level 3, 1 s to 365 days. */
+    /** After a time to live of 1 ms or more. */
     static Expiry after(Duration ttl) {
         return new Ttl(ttl);
     }

@@ -72,10 +72,7 @@ public final class KeyspaceSettings {
         return with(limits.toBuilder().setRequestsPerSecond((int) within("maxRate", perSecond, 0, Integer.MAX_VALUE)));
     }
 
-    /**
-     * Gives the keyspace the user {@code root} with this password, and enables authentication in it. Needs feature
-     * level 6.
-     */
+    /** Gives the keyspace the user {@code root} with this password, and enables authentication in it. */
     public KeyspaceSettings withRootPassword(String password) {
         if (Passwords.isEmpty(password) || password.length() > Credentials.PASSWORD_CHARS_MAX) {
             throw new RingKvException(

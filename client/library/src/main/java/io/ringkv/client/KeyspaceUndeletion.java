@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import io.ringkv.client.Deletion.Outcome;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.ChangeCursor;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.KeyHash;
@@ -77,18 +76,16 @@ final class KeyspaceUndeletion {
     }
 
     /** Returns false if the keyspace has lost that history meanwhile. */
-    boolean restore(int level) {
-        // A server of release 0.6 would refuse the length of a pin.
-        boolean holdsLong = !dryRun && Feature.BRIEF_HISTORY.isActive(level);
+    boolean restore() {
         try {
             Deletion.await(pin());
             renewLater();
             checkRoom();
-            if (holdsLong) {
+            if (!dryRun) {
                 Deletion.await(pinFor(UNFINISHED_PIN_MILLIS));
             }
             restoreAll();
-            if (holdsLong) {
+            if (!dryRun) {
                 // All keys are back, so a failure to shorten the pin is none of the undo.
                 Deletion.await(pinFor(0).exceptionally(failure -> false));
             }

@@ -3,7 +3,6 @@ package io.ringkv.client;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspaceLives;
-import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -207,15 +206,14 @@ public final class Keyspaces {
                                         && Passwords.fitsBcrypt(password) == stored.getBcrypt()
                                         && Passwords.matches(password, stored)
                                 ? stored
-                                : Passwords.hashInKeyspace(password, Feature.MANY_TENANTS.level()),
+                                : Passwords.hashInKeyspace(password),
                         hashing);
-        boolean endsFormer = lives(calls).areRecorded();
         return wanted.thenCompose(hash -> lives(calls)
                 .endIfDeleted(found, Users.DELETE_ONCE, LOG::warn)
                 .thenCompose(done -> hasLeftovers
                         ? lives(calls).end(found, Users.DELETE_AGAIN).thenRun(() -> {})
                         : CompletableFuture.allOf())
-                .thenCompose(done -> sendRoot(calls.name(), hash, endsFormer))
+                .thenCompose(done -> sendRoot(calls.name(), hash))
                 .thenCompose(done -> found.getState() == State.OPEN
                         ? KeyspaceMirrors.confirmUsers(calls.describe())
                         : CompletableFuture.allOf()));
@@ -234,10 +232,10 @@ public final class Keyspaces {
         return new KeyspaceLives(client.admin(), calls);
     }
 
-    private CompletableFuture<?> sendRoot(String name, PasswordHash hash, boolean hasEndedFormer) {
+    private CompletableFuture<?> sendRoot(String name, PasswordHash hash) {
         ChangeRequest request = ChangeRequest.newBuilder()
                 .setChangeAccess(AccessChange.newBuilder().setName(name).setSetRoot(hash))
-                .setHasEndedFormer(hasEndedFormer)
+                .setHasEndedFormer(true)
                 .build();
         return client.admin().change(request, TIMEOUT);
     }

@@ -176,8 +176,7 @@ public final class Leases {
 
     /**
      * Sets whether the TTLs of keys that are written from now on count wall-clock time, and so also the time in which
-     * the cluster is down. Leases never do. Needs feature level 3. If it fails, some shards may have the new setting;
-     * call it again.
+     * the cluster is down. Leases never do. If it fails, some shards may have the new setting; call it again.
      */
     public CompletableFuture<Void> setWallClockTtls(boolean wallClock) {
         return calls.onEveryShard(

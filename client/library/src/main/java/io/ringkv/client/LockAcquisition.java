@@ -1,6 +1,5 @@
 package io.ringkv.client;
 
-import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
@@ -22,6 +21,7 @@ final class LockAcquisition {
     private final Calls calls;
     private final Bytes name;
     private final LockOptions options;
+    private final LockTurns turns;
     private final long startedNanos;
     private final CompletableFuture<DistributedLock> result = new ClientFuture<>();
 
@@ -35,15 +35,13 @@ final class LockAcquisition {
         this.calls = calls;
         this.name = name;
         this.options = options;
+        this.turns = new LockTurns(calls, name, options.timeout());
         this.startedNanos = calls.nanos();
     }
 
     CompletableFuture<DistributedLock> start() {
-        var unused = calls.withMap(options.timeout(), map -> {
-                    LockTurns turns = Feature.LOCK_QUEUES.isActive(map.activeLevel())
-                            ? new LockTurns.Queued(calls, name, options.timeout())
-                            : new LockTurns.LegacyWatched(client, name, options.timeout());
-                    attempt(turns);
+        var unused = calls.withMap(options.timeout(), _ -> {
+                    attempt();
                     return result.whenComplete((lock, failure) -> turns.close(failure == null));
                 })
                 .whenComplete((lock, failure) -> {
@@ -54,7 +52,7 @@ final class LockAcquisition {
         return result;
     }
 
-    private void attempt(LockTurns turns) {
+    private void attempt() {
         if (result.isDone()) {
             // The caller has given up, perhaps before the last request returned.
             turns.close(false);
@@ -62,7 +60,7 @@ final class LockAcquisition {
             return;
         }
         if (options.lease().isPresent() && !options.lease().get().isAlive()) {
-            failed(turns, leaseEnded());
+            failed(leaseEnded());
             return;
         }
         var unused = Calls.done(waitMillis())
@@ -71,42 +69,37 @@ final class LockAcquisition {
                         isTurn && !result.isDone() ? freshLease().thenCompose(this::create) : Calls.done(false))
                 .whenComplete((held, failure) -> {
                     if (failure != null) {
-                        failed(turns, failure);
+                        failed(failure);
                     } else if (!held) {
-                        keepWaiting(turns);
+                        keepWaiting();
                     }
                 });
     }
 
-    private void keepWaiting(LockTurns turns) {
+    private void keepWaiting() {
         if (waitMillis() == 0) {
-            failed(
-                    turns,
-                    RingKvException.builder(ErrorCode.KEY_EXISTS)
-                            .sentence("Another client holds the lock " + name)
-                            .advice("Wait longer, or read that key to see its holder")
-                            .build());
+            failed(RingKvException.builder(ErrorCode.KEY_EXISTS)
+                    .sentence("Another client holds the lock " + name)
+                    .advice("Wait longer, or read that key to see its holder")
+                    .build());
             return;
         }
         isWaiting = true;
-        if (turns instanceof LockTurns.LegacyWatched) {
-            // Below feature level 3, a server would not notice that the lease was revoked during the wait.
-            dropLease();
-        } else if (!result.isDone()) {
+        if (!result.isDone()) {
             var unused = freshLease();
         }
-        attempt(turns);
+        attempt();
     }
 
     /** A waiter outlasts outages, but a first attempt reports them. */
-    private void failed(LockTurns turns, Throwable failure) {
+    private void failed(Throwable failure) {
         // This also frees a key whose creation has an unknown outcome.
         dropLease();
         boolean isRetryable = Calls.isTransient(failure)
                 || (Calls.codeOf(failure) == ErrorCode.LEASE_ENDED
                         && options.lease().isEmpty());
         if (isWaiting && isRetryable && waitMillis() > 0) {
-            var unused = calls.pause(RETRY_MILLIS).whenComplete((over, closed) -> attempt(turns));
+            var unused = calls.pause(RETRY_MILLIS).whenComplete((over, closed) -> attempt());
         } else {
             turns.close(false);
             result.completeExceptionally(Futures.cause(failure));

@@ -6,7 +6,6 @@ import io.ringkv.client.connection.ClientLoop;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.wiring.ClientCore;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -174,10 +173,6 @@ final class MergingScan implements ScanCursor {
         }
         if (map == null || map.shards().isEmpty() || !map.isComplete()) {
             planAgain(core.noRoute());
-            return;
-        }
-        if (request.reverse() && !Feature.RANGES.isActive(map.activeLevel())) {
-            fail(Feature.RANGES.refusal(map.activeLevel(), "A reverse scan").toException());
             return;
         }
         planned = true;

@@ -21,7 +21,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Counts and deletes the keys of a range: on the shards from feature level 5, and otherwise with a scan. */
+/** Counts and deletes the keys of a range: on the shards, or with a scan. */
 final class RangeOperations {
     /** @param rest what is left to do on the same tokens; null if nothing is */
     record Step(long keys, @Nullable Span rest) {}

@@ -348,16 +348,15 @@ public interface RingKvClient extends AutoCloseable {
 
     /**
      * Gives a key the TTL or lease of the options, or removes the one it has if they name none. The value stays.
-     * Returns false if the key does not exist, or has no expiry to remove. Needs feature level 3, and takes no
-     * idempotency key.
+     * Returns false if the key does not exist, or has no expiry to remove. Takes no idempotency key.
      */
     default CompletableFuture<Boolean> setExpiry(Bytes key, WriteOptions options) {
         return unwrap().setExpiry(key, options);
     }
 
     /**
-     * Acquires the lock with this name, which is a key. From level 3, waiters are served in order. Fails with
-     * KEY_EXISTS, up to a second after the options' limit for waiting has passed. Cancelling the future stops the wait.
+     * Acquires the lock with this name, which is a key. Waiters are served in order. Fails with KEY_EXISTS, up to a
+     * second after the options' limit for waiting has passed. Cancelling the future stops the wait.
      */
     default CompletableFuture<DistributedLock> lock(Bytes name, LockOptions options) {
         return unwrap().lock(name, options);
@@ -371,8 +370,8 @@ public interface RingKvClient extends AutoCloseable {
     /**
      * Deletes the keys that a scan finds, and returns their number. Not atomic: a key that exists throughout is
      * deleted, but one that is written meanwhile may survive. After a failure some keys may be deleted; call it again.
-     * From feature level 5, and without a limit, the shards delete the keys themselves. {@link Transaction#deleteAll}
-     * is atomic. {@link BulkDeletion} also tells whether it can be undone.
+     * Without a limit, the shards delete the keys themselves. {@link Transaction#deleteAll} is atomic.
+     * {@link BulkDeletion} also tells whether it can be undone.
      */
     default CompletableFuture<Long> deleteAll(ScanRequest keys) {
         return RangeOperations.deleteByScan(this, keys);
@@ -386,7 +385,7 @@ public interface RingKvClient extends AutoCloseable {
 
     /**
      * Counts the keys that a scan would return. A key that is created or deleted meanwhile may or may not count;
-     * {@link Snapshot#count} is exact. From feature level 5 the shards count, and no key is transferred.
+     * {@link Snapshot#count} is exact. The shards count, and no key is transferred.
      */
     default CompletableFuture<Long> count(ScanRequest keys) {
         return RangeOperations.countByScan(this, keys);
@@ -398,8 +397,8 @@ public interface RingKvClient extends AutoCloseable {
     }
 
     /**
-     * Opens a snapshot, which the caller must close. Fails with OPERATION_UNSUPPORTED below feature level 5, and if the
-     * keys keep changing on more than 64 shards.
+     * Opens a snapshot, which the caller must close. Fails with OPERATION_UNSUPPORTED if the keys keep changing on more
+     * than 64 shards.
      *
      * @param prefixes 1 to 64 prefixes that the user may read; an empty one stands for all keys
      * @param timeout applies to each request of the opening and to gets, and no new attempt to open begins after it

@@ -8,8 +8,7 @@ import java.util.Map;
  *
  * @param entries the entries; empty only at the end of the scan
  * @param more whether more pages may follow
- * @param expiries the keys of the page that expire, each with only its lease, its deadline, or the rest of its TTL.
- *     Servers before release 0.5 do not tell the last
+ * @param expiries the keys of the page that expire, each with only its lease, its deadline, or the rest of its TTL
  */
 public record ScanPage(List<KeyValue> entries, boolean more, Map<Bytes, KeyExpiry> expiries) {
 

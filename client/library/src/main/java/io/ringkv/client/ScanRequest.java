@@ -24,8 +24,7 @@ import java.util.Objects;
  * @param pageEntries maximum number of entries in one {@link ScanPage}; 1 to 1000, default 1000
  * @param consistency the consistency level of each page; default {@link Consistency#LINEARIZABLE}
  * @param timeout the timeout of each page; 1 ms to 5 min, default 5 s
- * @param reverse whether the keys come from the highest down; default false. The bounds keep their meaning. Needs
- *     feature level 5
+ * @param reverse whether the keys come from the highest down; default false. The bounds keep their meaning
  */
 public record ScanRequest(
         Bytes start,

@@ -1,7 +1,6 @@
 package io.ringkv.client;
 
 import io.ringkv.client.operation.OperationRequest.Target;
-import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -49,7 +48,7 @@ final class SnapshotOpening {
     private final long deadlineNanos;
 
     /** Whether the shards may be asked for brief history, and whether one has no other. Only on the event loop. */
-    private boolean mayBeBrief;
+    private boolean mayBeBrief = true;
 
     private boolean isBrief;
 
@@ -85,7 +84,6 @@ final class SnapshotOpening {
     }
 
     private CompletableFuture<AsyncSnapshot> open(ShardMap map) {
-        Feature.RANGES.require(map.activeLevel(), "A snapshot");
         SnapshotRecord.Builder record = SnapshotRecord.newBuilder()
                 .setClusterId(IdMessages.toBytes(map.cluster()))
                 .addAllPrefixes(filters.stream().map(KeyFilter::key).toList())
@@ -95,7 +93,6 @@ final class SnapshotOpening {
                 .map(ShardRecord::range)
                 .distinct()
                 .toList();
-        mayBeBrief = Feature.BRIEF_HISTORY.isActive(map.activeLevel());
         return attempt(shards, new KeyClaim(calls, false), 1)
                 .thenApply(points -> new AsyncSnapshot(
                         calls,

@@ -254,7 +254,7 @@ public final class Transaction {
      *
      * <p>Each key is one of the transaction's reads, and a range without a hash tag involves all shards. Fails with
      * TXN_TOO_LARGE beyond those limits or 64 MiB of values in all its scans. The consistency, page size and timeout of
-     * the request are not used. Needs feature level 5.
+     * the request are not used.
      */
     public CompletableFuture<List<KeyValue>> scan(ScanRequest request) {
         return scan(request, SCANNED_BYTES_MAX);
@@ -293,7 +293,6 @@ public final class Transaction {
         });
         found.forEach((key, read) -> reads.merge(key, read, Read::completedBy));
         scans.add(scan.covered());
-        deletion.noteScan();
         replies += scan.replies();
         return scan.entries();
     }
@@ -486,10 +485,12 @@ public final class Transaction {
     }
 
     private synchronized @Nullable BulkDelete deletionMessage() {
-        return deletion.toMessage(writes.entrySet().stream()
-                .filter(write -> reads.containsKey(write.getKey())
-                        && entryOf(write.getKey()).isPresent())
-                .map(Map.Entry::getValue));
+        return scans.isEmpty()
+                ? null
+                : deletion.toMessage(writes.entrySet().stream()
+                        .filter(write -> reads.containsKey(write.getKey())
+                                && entryOf(write.getKey()).isPresent())
+                        .map(Map.Entry::getValue));
     }
 
     private synchronized List<TxnCheck> readChecks() {

@@ -1,7 +1,6 @@
 package io.ringkv.client;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.Feature;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.DeletionIds;
 import io.ringkv.common.wire.Span;
@@ -14,28 +13,18 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The ranges that one transaction deletes. They are one bulk deletion with one id. Guarded by its transaction. */
 final class TransactionDeletion {
     private final Calls calls;
     private final List<Span> ranges = new ArrayList<>();
     private String obstacle = BulkDeletion.NO_KEYS;
-    private boolean isDeclared;
     private long id;
     private long sentNanos;
     private long sentKeys;
 
     TransactionDeletion(Calls calls) {
         this.calls = calls;
-    }
-
-    /**
-     * Call it on the event loop after each scan. From feature level 6, a commit with a scan says which ranges it
-     * deletes, if any.
-     */
-    void noteScan() {
-        isDeclared = Feature.DELETION_RECORDS.isActive(calls.level());
     }
 
     /**
@@ -46,12 +35,10 @@ final class TransactionDeletion {
         if (keys == 0) {
             return 0;
         }
-        if (!isDeclared || (request.limit() != 0 && keys < Limits.LARGE_DELETION_KEYS)) {
+        if (request.limit() != 0 && keys < Limits.LARGE_DELETION_KEYS) {
             // Taking a few jobs from a queue would otherwise fill the history and the audit log.
-            obstacle = isDeclared
-                    ? "a request with a limit has a record only if it deletes " + Limits.LARGE_DELETION_KEYS
-                            + " keys or more"
-                    : BulkDeletion.LOW_LEVEL;
+            obstacle = "a request with a limit has a record only if it deletes " + Limits.LARGE_DELETION_KEYS
+                    + " keys or more";
             return 0;
         }
         id = id == 0 ? DeletionSteps.newId(calls) : id;
@@ -66,15 +53,11 @@ final class TransactionDeletion {
     }
 
     /**
-     * What the commit sends; null if the shards would not know it.
+     * What a commit with a scan sends: the ranges that it deletes, if any.
      *
      * @param removing the writes of keys that are stored
      */
-    @Nullable
     BulkDelete toMessage(Stream<TxnWrite> removing) {
-        if (!isDeclared) {
-            return null;
-        }
         BulkDelete.Builder deletion = BulkDelete.newBuilder().setId(id);
         long[] keys = new long[ranges.size() + 1];
         removing.forEach(write -> keys[write.getDeletionRange()]++);

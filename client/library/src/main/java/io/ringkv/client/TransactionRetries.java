@@ -191,8 +191,7 @@ final class TransactionRetries {
         usedSpans.addAll(spans);
         keys.forEach((key, written) -> usedKeys.merge(key, written, Boolean::logicalOr));
         claim = new KeyClaim(calls, true);
-        // A claim rules out most conflicts. The others come from outages, splits and older servers, and need time to
-        // pass.
+        // A claim rules out most conflicts. The others come from outages and splits, and need time to pass.
         boolean pauses = attempts > UNLOGGED_ATTEMPTS || failure.code() != ErrorCode.TXN_CONFLICT;
         long holdMillis = attempts * KeyClaim.HOLD_MILLIS + expectedMillis;
         return (pauses ? calls.pause(Backoff.delay(2, BACKOFF_MAX_MILLIS, attempts)) : Calls.done(true))

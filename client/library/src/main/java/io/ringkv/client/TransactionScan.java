@@ -1,7 +1,6 @@
 package io.ringkv.client;
 
 import io.ringkv.client.operation.OperationRequest;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
@@ -84,7 +83,6 @@ final class TransactionScan {
     }
 
     private void check(ShardMap map) {
-        Feature.RANGES.require(map.activeLevel(), "A scan in a transaction");
         int shards = request.span().shardsIn(map).size();
         if (shards > Limits.MAX_TXN_SHARDS) {
             throw RingKvException.builder(ErrorCode.TXN_TOO_LARGE)

@@ -36,7 +36,8 @@ import java.util.function.BiConsumer;
  * One run of {@link Deletion#undo}: reads changes of the shards, and writes back what their deletions have removed.
  *
  * <p>Invariant: a key is written only if that deletion is the last thing that any request did to it. So no later write
- * is lost, and a repetition does not bring back a key that was deleted again. {@link UndoGuard} checks that.
+ * is lost, and a repetition does not bring back a key that was deleted again. The shard checks that as it applies the
+ * write.
  */
 final class Undeletion {
     /** Their bytes are bounded by the page that they come from. */
@@ -53,7 +54,6 @@ final class Undeletion {
 
     private final Calls calls;
     private final Duration timeout;
-    private final UndoGuard guard;
     private final long ageMaxMillis;
     private final boolean dryRun;
     private final BiConsumer<Bytes, Outcome> outcomes;
@@ -62,16 +62,9 @@ final class Undeletion {
     private long seenKeys;
     private volatile boolean hasWritten;
 
-    Undeletion(
-            Calls calls,
-            Duration timeout,
-            UndoGuard guard,
-            Duration ageMax,
-            boolean dryRun,
-            BiConsumer<Bytes, Outcome> outcomes) {
+    Undeletion(Calls calls, Duration timeout, Duration ageMax, boolean dryRun, BiConsumer<Bytes, Outcome> outcomes) {
         this.calls = calls;
         this.timeout = timeout;
-        this.guard = guard;
         this.ageMaxMillis = TimeUnit.MILLISECONDS.convert(ageMax);
         this.dryRun = dryRun;
         this.outcomes = outcomes;
@@ -187,8 +180,7 @@ final class Undeletion {
                 deletion.getTimeMillis() + page.ageOf(deletion),
                 page.result.getWallTimeMillis());
         if (!dryRun && rule.verdict() == KeyReturn.Verdict.RETURNS) {
-            return guard.mayWrite(() -> isLastChange(deletion))
-                    .thenCompose(may -> may ? write(deletion, rule.expiry()) : Calls.done(Outcome.CHANGED));
+            return write(deletion, rule.expiry());
         }
         return isLastChange(deletion).thenCompose(isLast -> {
             if (!isLast) {
@@ -214,7 +206,8 @@ final class Undeletion {
     }
 
     private CompletableFuture<Boolean> isLastChange(Change deletion) {
-        VersionsOp newest = guard.narrow(VersionsOp.newBuilder())
+        VersionsOp newest = VersionsOp.newBuilder()
+                .setNewestOnly(true)
                 .setKey(deletion.getEntry().getKey())
                 .setDeletions(true)
                 .build();
@@ -231,7 +224,8 @@ final class Undeletion {
     private CompletableFuture<Outcome> write(Change deletion, Optional<Expiry> expiry) {
         hasWritten = true;
         Entry old = deletion.getPrevious();
-        TxnWrite.Builder put = guard.addCondition(TxnWrite.newBuilder(), deletion)
+        TxnWrite.Builder put = TxnWrite.newBuilder()
+                .setUndoesRevision(deletion.getEntry().getModRevision())
                 .setItem(Operations.create(old.getKey(), old.getValue()));
         TxnWrite write = expiry.map(given -> Operations.expiring(put, given)).orElseGet(put::build);
         return Commit.run(calls, List.of(), List.of(), List.of(write), null, timeout, new KeyClaim(calls, false))

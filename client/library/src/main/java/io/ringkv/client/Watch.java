@@ -1,7 +1,6 @@
 package io.ringkv.client;
 
 import io.ringkv.client.wiring.CallbackThreads;
-import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -57,14 +56,7 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
         this.listing = request.listing() && request.cursor().isEmpty();
         this.startDeadlineNanos = calls.nanos() + request.timeout().toNanos();
 
-        boolean hasRanges = Feature.RANGES.isActive(map.activeLevel());
-        if (request.previous()) {
-            Feature.RANGES.require(map.activeLevel(), "A watch with previous values");
-        }
-        // A gateway of release 0.4 refuses the cursor of a prefix unless it covers the ring.
-        TokenRange wanted = request.isPrefix() && !hasRanges
-                ? TokenRange.fullCircle()
-                : request.filter().span().tokens();
+        TokenRange wanted = request.filter().span().tokens();
         request.cursor()
                 .map(cursor -> cursor.rangesFor(request, cluster))
                 .orElse(Map.of(wanted, WatchedRange.NOW))

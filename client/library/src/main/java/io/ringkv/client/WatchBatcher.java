@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.ringkv.client.WatchedRange.Step;
 import io.ringkv.client.operation.ChangeCursor;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
@@ -63,17 +62,12 @@ final class WatchBatcher {
         List<WatchedRange> ranges = queued;
         queued = new ArrayList<>();
         long now = calls.nanos();
-        boolean mayShare = Feature.LOCK_QUEUES.isActive(calls.level());
         Map<Group, List<WatchedRange>> groups = new LinkedHashMap<>();
         for (WatchedRange range : ranges) {
             TokenRange shard = range.fitToShard();
             Group group = new Group(
                     range.step(now), shard, range.sharedRevision(now), range.timeout(), range.wantsPrevious());
-            if (mayShare) {
-                groups.computeIfAbsent(group, first -> new ArrayList<>()).add(range);
-            } else {
-                send(group, List.of(range));
-            }
+            groups.computeIfAbsent(group, first -> new ArrayList<>()).add(range);
         }
         groups.forEach(this::sendInParts);
     }

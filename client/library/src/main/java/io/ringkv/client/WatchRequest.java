@@ -74,7 +74,7 @@ public record WatchRequest(
         return new WatchRequest(key, isPrefix, listing, Optional.of(after), timeout, previous);
     }
 
-    /** Returns a copy whose changes carry the entries that they replaced. Needs feature level 5. */
+    /** Returns a copy whose changes carry the entries that they replaced. */
     public WatchRequest withPrevious() {
         return new WatchRequest(key, isPrefix, listing, cursor, timeout, true);
     }

@@ -3,7 +3,6 @@ package io.ringkv.client;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.client.route.ShardRoute;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.TokenRange;
@@ -111,7 +110,7 @@ final class WatchedRange {
         this.range = range;
         this.revision = revision;
         this.position = revision;
-        this.needsStart = revision == NOW && Feature.LOCK_QUEUES.isActive(calls.level());
+        this.needsStart = revision == NOW;
         this.listFrom = listing ? filter.key() : null;
     }
 
@@ -326,7 +325,7 @@ final class WatchedRange {
     void failed(Step step, Throwable failure) {
         isPolling = false;
         if (step == Step.START && Calls.codeOf(failure) == ErrorCode.PERMISSION_DENIED) {
-            // The first batch reports a missing right, at every feature level.
+            // The first batch reports a missing right.
             needsStart = false;
             watch.advance();
         } else {

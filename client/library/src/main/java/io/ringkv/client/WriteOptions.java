@@ -13,9 +13,9 @@ import java.util.Optional;
  *     reserved for querying the outcome of a write that got no reply.
  * @param idempotencyKey makes a write apply once even if several clients send it, for example before and after a
  *     restart. The shard keeps the result for an hour and returns it for a repetition; a different write with that key
- *     on that shard fails with IDEMPOTENCY_KEY_REUSED. Needs feature level 2. Default: none
- * @param expiry when the keys that the write sets are deleted. Needs feature level 2. By default a put removes the
- *     key's expiry and an increment keeps it
+ *     on that shard fails with IDEMPOTENCY_KEY_REUSED. Default: none
+ * @param expiry when the keys that the write sets are deleted. By default a put removes the key's expiry and an
+ *     increment keeps it
  */
 public record WriteOptions(Duration timeout, Optional<Bytes> idempotencyKey, Optional<Expiry> expiry) {
 

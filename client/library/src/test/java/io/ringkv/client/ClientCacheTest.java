@@ -26,9 +26,8 @@ final class ClientCacheTest {
 
     private final MeterRegistry meters = new SimpleMeterRegistry();
     private long nanos;
-    private boolean canValidate = true;
     private final ClientCache cache =
-            new ClientCache(CacheOptions.watched("w/").withSets(1).withWays(1), meters, () -> nanos, () -> canValidate);
+            new ClientCache(CacheOptions.watched("w/").withSets(1).withWays(1), meters, () -> nanos);
 
     /** A get whose reply the test supplies. */
     private final class Get {
@@ -154,15 +153,6 @@ final class ClientCacheTest {
         write.complete(true);
 
         assertThat(get(STALE).sentRevision).isZero();
-    }
-
-    @Test
-    void sendsNoRevisionBelowFeatureLevel2() {
-        canValidate = false;
-        put("a").complete(new PutResult(SHARD, 5, 1));
-
-        assertThat(get(LINEARIZABLE).finds("a", 5).sentRevision).isZero();
-        assertThat(get(LINEARIZABLE).sentRevision).isZero();
     }
 
     @Test

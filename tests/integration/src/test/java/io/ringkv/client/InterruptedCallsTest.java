@@ -214,8 +214,7 @@ final class InterruptedCallsTest {
         ClientCache cache = new ClientCache(
                 CacheOptions.watched(KEY),
                 new SimpleMeterRegistry(),
-                calls.core().loop().clock(),
-                () -> true);
+                calls.core().loop().clock());
         new CacheWatcher(calls, new WatchBatcher(calls), cache, KEY).start();
         Await.until("a hit", () -> revisionOfHit(cache) == 5);
 

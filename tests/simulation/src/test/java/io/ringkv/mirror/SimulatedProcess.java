@@ -160,11 +160,6 @@ final class SimulatedProcess implements Workers {
         }
 
         @Override
-        public int level() {
-            return cluster.map.activeLevel();
-        }
-
-        @Override
         public KeyspaceCalls keyspace(String name, Duration timeout) {
             return new KeyspaceCalls(this, name, timeout);
         }

@@ -122,11 +122,7 @@ final class Tenants {
         if (keyspace.getState() == State.OPEN) {
             backups.put(
                     name,
-                    new Backup(
-                            keyspace,
-                            SavedKeyspaces.of(keyspace, cluster.map.activeLevel()),
-                            cluster.entries(name),
-                            cluster.usersOf(name)));
+                    new Backup(keyspace, SavedKeyspaces.of(keyspace), cluster.entries(name), cluster.usersOf(name)));
         }
     }
 

@@ -4,7 +4,6 @@ import io.ringkv.cli.command.ClientCommand;
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.output.Table;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessQuestion;
@@ -20,7 +19,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Base class of the commands that change the access rules. */
@@ -36,9 +34,8 @@ abstract class AccessCommand extends ClientCommand {
 
     @Override
     protected final int run(RingKvClient client, Console console) throws Exception {
-        ChangeRequest request = ChangeRequest.newBuilder()
-                .setChangeAccess(change(() -> Shards.of(client).map().activeLevel()))
-                .build();
+        ChangeRequest request =
+                ChangeRequest.newBuilder().setChangeAccess(change()).build();
         ChangeReply reply = client.admin().change(request, timeout()).get();
         String token = newToken();
         if (console.json()) {
@@ -77,8 +74,7 @@ abstract class AccessCommand extends ClientCommand {
         return nearest == null ? "" : "Did you mean " + nearest + "? ";
     }
 
-    /** @param level asks for the feature level of the cluster */
-    abstract AccessChange.Builder change(IntSupplier level);
+    abstract AccessChange.Builder change();
 
     /** What to print after a change. */
     abstract String done();

@@ -11,7 +11,6 @@ import io.ringkv.rpc.SignInStatus;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
@@ -33,7 +32,7 @@ public final class AuthCommands {
             footer = {"", "Example:", "  ringkv auth enable"})
     static final class Enable extends AccessCommand {
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             return AccessChange.newBuilder().setSetEnabled(true);
         }
 
@@ -54,7 +53,7 @@ public final class AuthCommands {
             footer = {"", "Example:", "  ringkv auth disable --user root"})
     static final class Disable extends AccessCommand {
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             return AccessChange.newBuilder().setSetEnabled(false);
         }
 

@@ -20,7 +20,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -82,7 +81,7 @@ public final class RoleCommands {
         private String role = "";
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             return AccessChange.newBuilder().setName(role).setAddRole(true);
         }
 
@@ -106,7 +105,7 @@ public final class RoleCommands {
         private String role = "";
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             return AccessChange.newBuilder().setName(role).setDeleteRole(true);
         }
 
@@ -135,7 +134,7 @@ public final class RoleCommands {
         private final GrantArguments grant = new GrantArguments();
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             return AccessChange.newBuilder().setName(grant.role).setGrantPrefix(grant.grant());
         }
 
@@ -154,7 +153,7 @@ public final class RoleCommands {
         private final GrantArguments grant = new GrantArguments();
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             return AccessChange.newBuilder().setName(grant.role).setRevokePrefix(grant.grant());
         }
 

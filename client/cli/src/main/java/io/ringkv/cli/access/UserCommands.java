@@ -20,7 +20,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -55,14 +54,12 @@ public final class UserCommands {
                 description = "Read the new password from this file; - is standard input. Default: a prompt.")
         private String file = "";
 
-        PasswordHash hash(String user, CliContext context, IntSupplier level) {
+        PasswordHash hash(String user, CliContext context) {
             String password = file.isEmpty() ? ask(user, context) : SecretInput.read(file, context);
             refuseIf(
                     password.length() < CHARS_MIN || password.length() > Credentials.PASSWORD_CHARS_MAX,
                     "A password must have " + CHARS_MIN + " to " + Credentials.PASSWORD_CHARS_MAX + " characters");
-            return user.contains("/")
-                    ? Passwords.hashInKeyspace(password, level.getAsInt())
-                    : Secrets.hash(password, Secrets.ITERATIONS);
+            return user.contains("/") ? Passwords.hashInKeyspace(password) : Secrets.hash(password, Secrets.ITERATIONS);
         }
 
         void refuseWith(String option) {
@@ -107,12 +104,12 @@ public final class UserCommands {
         private final NewPassword password = new NewPassword();
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             User.Builder added = User.newBuilder().addAllRoles(roles).setCertificate(certificate);
             if (noPassword) {
                 password.refuseWith("--no-password");
             } else {
-                added.setPassword(password.hash(user, context(), level));
+                added.setPassword(password.hash(user, context()));
             }
             return AccessChange.newBuilder().setName(user).setAddUser(added);
         }
@@ -137,7 +134,7 @@ public final class UserCommands {
         private String user = "";
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             return AccessChange.newBuilder().setName(user).setDeleteUser(true);
         }
 
@@ -172,12 +169,12 @@ public final class UserCommands {
         private final NewPassword password = new NewPassword();
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             if (delete) {
                 password.refuseWith("--delete");
                 return AccessChange.newBuilder().setName(user).setDeletePassword(true);
             }
-            return AccessChange.newBuilder().setName(user).setSetPassword(password.hash(user, context(), level));
+            return AccessChange.newBuilder().setName(user).setSetPassword(password.hash(user, context()));
         }
 
         @Override
@@ -211,7 +208,7 @@ public final class UserCommands {
         private @Nullable String token;
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             if (delete) {
                 return AccessChange.newBuilder().setName(user).setDeleteToken(name);
             }
@@ -250,7 +247,7 @@ public final class UserCommands {
         private boolean off;
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             return AccessChange.newBuilder().setName(user).setSetCertificate(!off);
         }
 
@@ -275,7 +272,7 @@ public final class UserCommands {
         private String keyspace = "";
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             return AccessChange.newBuilder()
                     .setName(user)
                     .setSetKeyspace(keyspace.equals("-") ? "" : KeyspaceMessages.checkName(keyspace));
@@ -299,7 +296,7 @@ public final class UserCommands {
         private String role = "";
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             return AccessChange.newBuilder().setName(user).setGrantRole(role);
         }
 
@@ -321,7 +318,7 @@ public final class UserCommands {
         private String role = "";
 
         @Override
-        AccessChange.Builder change(IntSupplier level) {
+        AccessChange.Builder change() {
             return AccessChange.newBuilder().setName(user).setRevokeRole(role);
         }
 

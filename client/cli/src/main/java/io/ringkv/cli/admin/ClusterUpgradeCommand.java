@@ -14,7 +14,6 @@ import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.PlanQuestion;
 import io.ringkv.rpc.UpgradeCluster;
-import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
 
 /** Implements {@code ringkv cluster upgrade}. */
@@ -55,27 +54,12 @@ public final class ClusterUpgradeCommand extends LongChangeCommand {
         int newest = new FeatureLevels(cluster).newest();
         for (ManagerStatus manager : cluster.managers()) {
             if (manager.getLeader() && manager.getLevelHighest() != 0 && manager.getLevelHighest() < newest) {
-                throw olderLeader("the leading manager, " + manager.getManager().getLabel() + ",");
+                throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                        .sentence("The cluster cannot be upgraded: the leading manager, "
+                                + manager.getManager().getLabel() + ", runs an older release")
+                        .advice("Start all servers and managers with the new release, and try again.")
+                        .build();
             }
-        }
-    }
-
-    private static RingKvException olderLeader(String leader) {
-        return RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                .sentence("The cluster cannot be upgraded: " + leader + " runs an older release")
-                .advice("Start all servers and managers with the new release, and try again.")
-                .build();
-    }
-
-    @Override
-    int execute(RingKvClient client, Console console) throws Exception {
-        try {
-            return super.execute(client, console);
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof RingKvException cause && cause.code() == ErrorCode.OPERATION_UNSUPPORTED) {
-                throw olderLeader("the leading manager");
-            }
-            throw e;
         }
     }
 

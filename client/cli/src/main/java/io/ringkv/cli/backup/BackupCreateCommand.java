@@ -85,20 +85,23 @@ public final class BackupCreateCommand extends ClientCommand {
                     Duration.between(
                             result.manifest().created(), context().clock().instant()));
         }
-        int exitCode = result.closedMirrors().isEmpty() ? 0 : ExitCode.FAILURE.value();
+        int exitCode = result.manifest().closedMirrors().isEmpty() ? 0 : ExitCode.FAILURE.value();
         if (console.json()) {
             Map<String, @Nullable Object> document = BackupReport.describe(result.manifest());
             document.put("pausedMillis", result.pausedMillis());
             document.put("leasedKeysLeftOut", result.leasedKeys());
             document.put("deletedKeyspacesLeftOut", result.manifest().deletedKeyspaces());
-            document.put("mirrorsLeftOut", result.closedMirrors());
+            document.put("mirrorsLeftOut", result.manifest().closedMirrors());
             console.document(document);
             return exitCode;
         }
         Consumer<String> report = toStream ? console::say : console::line;
         report.accept("Backed up " + BackupReport.summarize(result.manifest()));
         report.accept("Writes were paused for at most " + result.pausedMillis() + " ms.");
-        Backup.leftOut(result.leasedKeys(), result.manifest().deletedKeyspaces(), result.closedMirrors())
+        Backup.leftOut(
+                        result.leasedKeys(),
+                        result.manifest().deletedKeyspaces(),
+                        result.manifest().closedMirrors())
                 .forEach(report);
         return exitCode;
     }

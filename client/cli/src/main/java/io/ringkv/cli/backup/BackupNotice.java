@@ -23,7 +23,7 @@ final class BackupNotice {
 
     private BackupNotice() {}
 
-    /** Ignores a server that fails or runs an earlier release, because the backup is valid without it. */
+    /** Ignores a server that fails, because the backup is valid without it. */
     static void send(EventLoops loops, List<HostPort> endpoints, ShardMap map, Duration age) {
         try (ChannelCache channels = MemberChannels.open(loops, SERVERS_MAX, endpoints)) {
             CompletableFuture.allOf(map.servers().stream()

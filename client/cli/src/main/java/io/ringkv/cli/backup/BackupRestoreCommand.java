@@ -104,22 +104,21 @@ public final class BackupRestoreCommand extends ClientCommand {
                         .advice("Check the endpoints, or add --other-cluster")
                         .build();
             }
-            PrefixRestore restore = new PrefixRestore(
-                    client, timeout(), yes && !dryRun, context().clock(), (key, decision) -> {
-                        Outcome outcome = decision.outcome();
-                        counts.merge(outcome, 1L, Long::sum);
-                        boolean isMissing = outcome == Outcome.SKIPPED || outcome == Outcome.EXPIRED;
-                        if (!console.json() && (dryRun ? outcome != Outcome.UNCHANGED : isMissing)) {
-                            progress.close();
-                            console.line(word(outcome) + " " + ByteText.visible(key)
-                                    + (decision.reason().isEmpty() ? "" : ": " + decision.reason()));
-                        } else if (outcome == Outcome.SKIPPED && skipped.size() < JSON_KEYS_MAX) {
-                            Map<String, @Nullable Object> object = new LinkedHashMap<>();
-                            ByteText.putKey(object, key);
-                            object.put("reason", decision.reason());
-                            skipped.add(object);
-                        }
-                    });
+            PrefixRestore restore = new PrefixRestore(client, timeout(), yes && !dryRun, (key, decision) -> {
+                Outcome outcome = decision.outcome();
+                counts.merge(outcome, 1L, Long::sum);
+                boolean isMissing = outcome == Outcome.SKIPPED || outcome == Outcome.EXPIRED;
+                if (!console.json() && (dryRun ? outcome != Outcome.UNCHANGED : isMissing)) {
+                    progress.close();
+                    console.line(word(outcome) + " " + ByteText.visible(key)
+                            + (decision.reason().isEmpty() ? "" : ": " + decision.reason()));
+                } else if (outcome == Outcome.SKIPPED && skipped.size() < JSON_KEYS_MAX) {
+                    Map<String, @Nullable Object> object = new LinkedHashMap<>();
+                    ByteText.putKey(object, key);
+                    object.put("reason", decision.reason());
+                    skipped.add(object);
+                }
+            });
             try {
                 restore.run(backup, start, progress);
             } catch (RingKvException e) {

@@ -38,7 +38,6 @@ import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnOp;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -120,7 +119,6 @@ public final class PrefixRestore {
     private final RingKvClient client;
     private final Duration timeout;
     private final boolean writes;
-    private final InstantSource clock;
     private final BiConsumer<Bytes, Decision> report;
     private final Deque<Sent> unanswered = new ArrayDeque<>();
     private final Map<ByteString, Boolean> leaseLives = new HashMap<>();
@@ -130,19 +128,11 @@ public final class PrefixRestore {
     /**
      * Unless it {@code writes}, it only reports what would happen. A key that changes after it was restored is reported
      * twice.
-     *
-     * @param clock for wall-clock deadlines, below feature level 6. From then on the cluster's clock decides
      */
-    public PrefixRestore(
-            RingKvClient client,
-            Duration timeout,
-            boolean writes,
-            InstantSource clock,
-            BiConsumer<Bytes, Decision> report) {
+    public PrefixRestore(RingKvClient client, Duration timeout, boolean writes, BiConsumer<Bytes, Decision> report) {
         this.client = client;
         this.timeout = ClientShards.capped(timeout);
         this.writes = writes;
-        this.clock = clock;
         this.report = report;
     }
 
@@ -218,17 +208,15 @@ public final class PrefixRestore {
             BiConsumer<Key, Decision> decisions) {
         try (PresentKeys keys = new PresentKeys(Shards.of(client), timeout, elapsedAtCut != null)) {
             long elapsedMillis = elapsedAtCut == null ? 0 : elapsedAtCut.getAsLong();
-            long startMillis = clock.millis();
             pair(backup, keys, prefix, progress, (present, saved) -> {
                 Cut cut = keys.cut();
-                long wallMillis = cut.wallTimeMillis() != 0 ? cut.wallTimeMillis() : startMillis;
                 Key key = new Key(present, saved);
                 Token token = KeyHash.token(key.either().getKey().toByteArray());
                 Times times = new Times(
                         holder(backup.manifest().shards(), Manifest.Shard::range, token)
                                 .shardTimeMillis(),
                         holder(cut.points(), Shards.Point::range, token).shardTimeMillis(),
-                        wallMillis,
+                        cut.wallTimeMillis(),
                         elapsedMillis);
                 decisions.accept(key, compare(present, saved, times, this::lives));
             });

@@ -186,12 +186,6 @@ public final class BootstrapCommand extends RingKvTask {
             request.getSettingsBuilder().setBackupId(manifest.id()).setRestoreRevision(backup.restoreRevision(now));
             request.setRestoreBytes(manifest.dataBytes());
             reply = create(addresses, request.build(), signIn, console);
-            if (!reply.getSettings().getBackupId().equals(manifest.id())) {
-                throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                        .sentence("The managers run a release that cannot restore backups, so nothing was restored")
-                        .advice("Start this release on all managers and servers, with empty data directories")
-                        .build();
-            }
             restored = restore(backup, signIn, progress);
         }
         print(console, reply, backup.manifest());

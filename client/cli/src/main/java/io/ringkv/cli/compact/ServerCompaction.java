@@ -80,9 +80,7 @@ final class ServerCompaction {
         } catch (CompletionException e) {
             RingKvException failure = FailureStatus.toException(e);
             ErrorCode code = failure.code();
-            if (code == ErrorCode.OPERATION_UNSUPPORTED) {
-                fail(code, "The server runs a release that cannot compact", "Upgrade it first");
-            } else if (code == ErrorCode.OUTCOME_UNKNOWN) {
+            if (code == ErrorCode.OUTCOME_UNKNOWN) {
                 fail(
                         code,
                         "The compaction of shard " + shard + " did not end within the timeout, and continues",
@@ -91,9 +89,7 @@ final class ServerCompaction {
                 // A replica that has moved away takes no space here.
                 failures.add(failure);
             }
-            return code != ErrorCode.OPERATION_UNSUPPORTED
-                    && code != ErrorCode.OUTCOME_UNKNOWN
-                    && code != ErrorCode.WRONG_SERVER;
+            return code != ErrorCode.OUTCOME_UNKNOWN && code != ErrorCode.WRONG_SERVER;
         }
     }
 

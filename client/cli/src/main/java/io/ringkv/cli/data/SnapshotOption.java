@@ -11,7 +11,6 @@ import io.ringkv.client.ScanRequest;
 import io.ringkv.client.Snapshot;
 import io.ringkv.client.backup.Cut;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.time.Duration;
@@ -28,7 +27,7 @@ public final class SnapshotOption {
     @Option(
             names = "--snapshot",
             description =
-                    "Read the keys as they all were at one instant. Below feature level 5, or for changing keys on more than 64 shards, this needs an admin and pauses all writes briefly.")
+                    "Read the keys as they all were at one instant. For changing keys on more than 64 shards, this needs an admin and pauses all writes briefly.")
     private boolean snapshot;
 
     /** A range that is ready to be scanned or counted. */
@@ -76,10 +75,7 @@ public final class SnapshotOption {
             Snapshot opened = client.blocking().snapshot(range.coveringPrefixes(), range.timeout());
             return new Reader(() -> opened.scan(range), () -> opened.count(range), opened::close);
         } catch (RingKvException e) {
-            if (e.code() != ErrorCode.OPERATION_UNSUPPORTED
-                    || (range.reverse()
-                            && !Feature.RANGES.isActive(
-                                    client.blocking().shardMap().activeLevel()))) {
+            if (e.code() != ErrorCode.OPERATION_UNSUPPORTED) {
                 throw e;
             }
             Cut cut = Cut.take(Shards.of(client), range.timeout());

@@ -7,14 +7,11 @@ import io.ringkv.client.Scan;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.Transaction;
 import io.ringkv.client.UndoOffer;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.DurationText;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -28,9 +25,6 @@ final class UndoNotice {
     private final boolean awaitsCommit;
     private Duration timeout = Duration.ZERO;
     private boolean hasWarned;
-
-    /** At feature level 5, which gives a deletion no id: everything with its prefix that is deleted meanwhile. */
-    private final List<Deletion> windows = new ArrayList<>();
 
     UndoNotice(RingKvClient client, Console console) {
         this.client = client instanceof OpenTransaction open ? open.outside() : client;
@@ -50,19 +44,13 @@ final class UndoNotice {
                 return false;
             }
         }
-        int level = client.blocking().shardMap().activeLevel();
-        if (!Feature.RANGES.isActive(level)) {
-            hasWarned = true;
-            console.say("This deletion cannot be undone below feature level " + Feature.RANGES.level() + ".");
-        } else if (!Deletion.fitsHistory(client, range)) {
+        if (!Deletion.fitsHistory(client, range)) {
             hasWarned = true;
             console.warn(
                     "This deletion is too large to be undone: a shard has no room to keep its values. Only a backup can bring all keys back.");
             if (pauses) {
                 pause();
             }
-        } else if (!Feature.DELETION_RECORDS.isActive(level)) {
-            windows.add(Deletion.begin(client, range.prefix(), timeout));
         }
         return true;
     }
@@ -96,21 +84,16 @@ final class UndoNotice {
      * Call it after keys were deleted. Prints the command that undoes that, or why there is none, and returns the
      * fields for JSON output.
      */
-    Map<String, Object> after(UndoOffer recorded) {
-        List<UndoOffer> offers = windows.isEmpty()
-                ? List.of(recorded)
-                : windows.stream().map(this::offerOf).toList();
-        for (UndoOffer offer : offers) {
-            if (offer.isUndoable() && !console.json()) {
-                console.say("To undo this" + (awaitsCommit ? " after the commit" : "") + ", run within "
-                        + timeLeft(offer.within()) + ", or sooner if the disks fill up:");
-                console.say("  ringkv undelete " + offer.id().orElseThrow());
-            } else if (!offer.isUndoable() && !hasWarned) {
-                console.warn("This deletion cannot be undone as a whole, because "
-                        + offer.obstacle().orElseThrow() + ".");
-            }
+    Map<String, Object> after(UndoOffer offer) {
+        if (offer.isUndoable() && !console.json()) {
+            console.say("To undo this" + (awaitsCommit ? " after the commit" : "") + ", run within "
+                    + timeLeft(offer.within()) + ", or sooner if the disks fill up:");
+            console.say("  ringkv undelete " + offer.id().orElseThrow());
+        } else if (!offer.isUndoable() && !hasWarned) {
+            console.warn("This deletion cannot be undone as a whole, because "
+                    + offer.obstacle().orElseThrow() + ".");
         }
-        return offers.get(0).toJsonFields();
+        return offer.toJsonFields();
     }
 
     /** In whole seconds, and from two minutes on in whole minutes. */
@@ -121,18 +104,7 @@ final class UndoNotice {
 
     /** Call it after a deletion has failed midway. */
     void afterFailure(UndoOffer recorded) {
-        (windows.isEmpty() ? recorded.id() : Optional.of(windows.get(0).id()))
+        recorded.id()
                 .ifPresent(id -> console.warn("To bring back those that the history has, run: ringkv undelete " + id));
-    }
-
-    private UndoOffer offerOf(Deletion window) {
-        try {
-            return new UndoOffer(
-                    Optional.of((awaitsCommit ? window : window.end()).id()), window.retention(), Optional.empty());
-        } catch (RingKvException e) {
-            // The id without an end also covers the deletion, but the shards may have dropped a part of it.
-            return new UndoOffer(
-                    Optional.of(window.id()), Duration.ZERO, Optional.of("a shard has answered " + e.code()));
-        }
     }
 }

@@ -1,6 +1,5 @@
 package io.ringkv.cli.doctor;
 
-import io.ringkv.common.Feature;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.PasswordHash;
@@ -42,7 +41,7 @@ final class AccessChecks {
     }
 
     /** Checks the passwords of the keyspaces' users. It computes a hash for each password that may be empty. */
-    static List<DoctorFinding> ofPasswords(AccessRules rules, int level) {
+    static List<DoctorFinding> ofPasswords(AccessRules rules) {
         List<User> users = rules.getUsersList().stream()
                 .filter(user -> user.getName().contains("/") && user.hasPassword())
                 .toList();
@@ -56,7 +55,7 @@ final class AccessChecks {
                     "Run ringkv user passwd USER, with --delete for a user that signs in by certificate."));
         }
         String notPortable = namesOf(users, hash -> !hash.getBcrypt());
-        if (!notPortable.isEmpty() && Feature.PORTABLE_USERS.isActive(level)) {
+        if (!notPortable.isEmpty()) {
             findings.add(DoctorFinding.warning(
                     "password hashes",
                     "these users have no bcrypt hash: " + notPortable,

@@ -9,7 +9,6 @@ import io.ringkv.cli.status.view.ClusterView;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
@@ -96,13 +95,11 @@ public final class DoctorCommand extends ClientCommand {
 
     /** Only an admin may read the hashes, and only from a leading manager. */
     private List<DoctorFinding> checkPasswords(RingKvClient client, ClusterStatus status) {
-        if (!status.getSignIn().getAdmin()
-                || !status.getComplete()
-                || !Feature.KEYSPACE_TENANTS.isActive(status.getActiveLevel())) {
+        if (!status.getSignIn().getAdmin() || !status.getComplete()) {
             return List.of();
         }
         try {
-            return AccessChecks.ofPasswords(Shards.of(client).users(timeout()), status.getActiveLevel());
+            return AccessChecks.ofPasswords(Shards.of(client).users(timeout()));
         } catch (RingKvException e) {
             return List.of(DoctorFinding.warning(
                     "passwords",

@@ -18,7 +18,7 @@ final class MemoryBudgetCheck {
 
     private MemoryBudgetCheck() {}
 
-    /** Returns nothing if no server reports a budget, as with servers of the first release. */
+    /** Returns nothing if no server reports a budget. */
     static List<DoctorFinding> of(ClusterView view) {
         List<ServerStatus> servers = view.servers().stream()
                 .filter(server -> server.getVitals().hasMemory())

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 final class TlsChecks {
     private static final Duration WARNING_TIME = Duration.ofDays(30);
 
-    /** By label. Processes of the first release report nothing. */
+    /** By label. Leaves out the processes that have not reported their state. */
     private final Map<String, TlsStatus> processes;
 
     TlsChecks(Map<String, TlsStatus> processes) {

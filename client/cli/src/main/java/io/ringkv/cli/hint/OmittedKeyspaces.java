@@ -7,7 +7,6 @@ import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -83,13 +82,7 @@ public final class OmittedKeyspaces {
 
     /** The same as a notice. It goes by the leaders' last reports, which takes one request and no right. */
     public static void hint(RingKvClient client, String advice, Console console) {
-        List<String> unused = warn(
-                () -> console.quiet()
-                                || !Feature.KEYSPACES.isActive(
-                                        client.blocking().shardMap().activeLevel())
-                        ? List.of()
-                        : reported(client, HINT_TIMEOUT),
-                advice,
-                console::say);
+        List<String> unused =
+                warn(() -> console.quiet() ? List.of() : reported(client, HINT_TIMEOUT), advice, console::say);
     }
 }

@@ -13,7 +13,6 @@ import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspaceLives;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -27,9 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Base class of the commands that work on one keyspace and then describe it. */
 public abstract class KeyspaceCommand extends ClientCommand {
@@ -92,14 +89,6 @@ public abstract class KeyspaceCommand extends ClientCommand {
             return limits.build();
         }
 
-        /** Refuses limits that a shard of an earlier release would store without knowing them. */
-        void checkLevel(RingKvClient client) {
-            if (KeyspaceMessages.limitsRequests(limits())) {
-                Feature.KEYSPACE_TENANTS.require(
-                        Shards.of(client).map().activeLevel(), "A limit on a keyspace's requests");
-            }
-        }
-
         private static int within(String option, long value, int lowest, int highest) {
             refuseIf(
                     value < lowest || value > highest,
@@ -117,9 +106,6 @@ public abstract class KeyspaceCommand extends ClientCommand {
             }
         }
     }
-
-    @Spec
-    private @Nullable CommandSpec command;
 
     private @Nullable KeyspaceLives lives;
     private Consumer<String> warnings = text -> {};
@@ -162,11 +148,6 @@ public abstract class KeyspaceCommand extends ClientCommand {
             KeyspaceCalls calls = Shards.of(client).keyspace(name(), timeout());
             // Checks the connection and the user's rights before a command reads a large backup or asks for a password.
             calls.describe().get();
-            for (CommandSpec mixin : Objects.requireNonNull(command).mixins().values()) {
-                if (mixin.userObject() instanceof LimitOptions limits) {
-                    limits.checkLevel(client);
-                }
-            }
             lives = new KeyspaceLives(client.admin(), calls);
             warnings = text -> console.warn("Warning: " + text);
             KeyspaceCopy copy = new KeyspaceCopy(calls, progress);

@@ -13,7 +13,6 @@ import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspaceLives;
-import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
@@ -416,8 +415,7 @@ public final class KeyspaceCommands {
                 }
                 if (users.getEnabled()
                         && restored.getLeases() > 0
-                        && !Feature.RESTORED_LEASE_OWNERS.isActive(
-                                backup.manifest().level())) {
+                        && !backup.manifest().hasLeaseOwners()) {
                     warnings.add(
                             "A backup of feature level " + backup.manifest().level()
                                     + " does not record who owns a lease, so the restored leases have no owner.");

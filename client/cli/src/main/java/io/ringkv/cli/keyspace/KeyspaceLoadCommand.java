@@ -2,7 +2,6 @@ package io.ringkv.cli.keyspace;
 
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.KeyspaceCopy;
-import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.common.error.RingKvException;
@@ -40,11 +39,6 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
 
     final boolean replacesUsers() {
         return withUsers;
-    }
-
-    /** The feature level of the cluster. */
-    protected final int level() {
-        return Shards.of(client()).map().activeLevel();
     }
 
     /** See {@link UserCopy#missing}. */

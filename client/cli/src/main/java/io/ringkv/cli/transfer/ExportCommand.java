@@ -103,9 +103,7 @@ public final class ExportCommand extends ClientCommand {
         export(client, console);
         if (droppedTtls.get() > 0 && !output.isDigestOnly()) {
             console.warn("Keys exported without their TTL, which an import makes permanent: " + droppedTtls
-                    + (withTtls
-                            ? ". Their servers are older than release 0.5."
-                            : ". To keep TTLs, export and import JSON with --with-ttls."));
+                    + ". To keep TTLs, export and import JSON with --with-ttls.");
         }
         if (droppedLeases.get() > 0 && !output.isDigestOnly()) {
             console.warn("Keys exported without their lease, which an import makes permanent: " + droppedLeases + ".");

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.cli.CommandRun;
 import io.ringkv.cli.MemoryClient;
 import io.ringkv.cli.status.view.ClusterViewTest;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.ClusterStatus;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,18 +28,6 @@ final class ClusterUpgradeTest {
         assertThat(run("cluster", "upgrade", "--wait").exitCode()).isZero();
         assertThat(run("status", "-o", "json").out())
                 .containsIgnoringWhitespaces("\"featureLevel\":2,\"activeFeatureLevel\":2");
-    }
-
-    @Test
-    void namesALeaderOfTheFirstRelease() {
-        client.status = ClusterViewTest.healthy().build();
-        client.refusal = new RingKvException(ErrorCode.OPERATION_UNSUPPORTED, "Unknown change");
-
-        CommandRun refused = run("cluster", "upgrade");
-
-        assertThat(refused.exitCode()).isEqualTo(10);
-        assertThat(refused.err()).contains("the leading manager runs an older release");
-        assertThat(run("status").out()).contains("Features  level 1\n");
     }
 
     @ParameterizedTest

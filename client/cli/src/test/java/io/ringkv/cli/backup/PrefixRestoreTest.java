@@ -47,7 +47,7 @@ final class PrefixRestoreTest {
         IntStream.range(0, 300).forEach(i -> cluster.entries.add(entry(i)));
         List<Entry> saved =
                 IntStream.range(100, 400).mapToObj(PrefixRestoreTest::entry).toList();
-        List<Manifest.Shard> files = FakeShards.mapOf(100, 2).shards().stream()
+        List<Manifest.Shard> files = FakeShards.mapOf(100).shards().stream()
                 .map(shard -> new Manifest.Shard(shard.id(), shard.range(), 1, 0, RecordDigest.EMPTY, 0, 0))
                 .toList();
         Multiset<DataFile.Readers> openTogether = HashMultiset.create();

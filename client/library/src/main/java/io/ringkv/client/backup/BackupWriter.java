@@ -1,6 +1,5 @@
 package io.ringkv.client.backup;
 
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
@@ -36,9 +35,8 @@ public final class BackupWriter {
      *
      * @param pausedMillis see {@link Cut#pausedMillis}
      * @param leasedKeys how many native keys are attached to a lease, so that a restored cluster lacks them
-     * @param closedMirrors as in the manifest, but at any feature level
      */
-    public record Result(Manifest manifest, long pausedMillis, long leasedKeys, List<String> closedMirrors) {}
+    public record Result(Manifest manifest, long pausedMillis, long leasedKeys) {}
 
     private static final int LEASED_MEMORY_BYTES = 4 << 20;
 
@@ -158,25 +156,15 @@ public final class BackupWriter {
             if (!usersChecksum.isEmpty()) {
                 target.add(Backup.USERS_FILE, users.toByteArray());
             }
-            // Until the cluster is upgraded, the previous release must be able to restore a full backup.
-            int format = base != null
-                            || Feature.COMPRESSED_BACKUPS.isActive(cut.map().activeLevel())
-                    ? Manifest.COMPRESSED_FORMAT
-                    : keyspaces.isEmpty() ? 1 : 2;
             progress.begin("Writing", 0);
             List<Manifest.Shard> files = Waits.inParallel(
                     cut.points(),
                     point -> target.add(
                             Manifest.Shard.fileName(point.shard()),
-                            channel -> writeShard(reader, point, format, leased, channel)));
+                            channel -> writeShard(reader, point, leased, channel)));
             List<Manifest.Keyspace> keyspaceFiles = Waits.inParallel(
                             IntStream.range(0, keyspaces.size()).boxed().toList(),
-                            at -> addKeyspace(
-                                    at + 1,
-                                    keyspaces.get(at),
-                                    reader,
-                                    format,
-                                    cut.map().activeLevel()))
+                            at -> addKeyspace(at + 1, keyspaces.get(at), reader))
                     .stream()
                     .flatMap(Optional::stream)
                     .toList();
@@ -184,33 +172,29 @@ public final class BackupWriter {
                     keyspaceFiles.stream().map(Manifest.Keyspace::name).collect(Collectors.toSet());
             PinnedState.LeftOut leftOut = state.leftOut(keyspace -> !written.contains(keyspace.getName()));
             Manifest manifest = new Manifest(
-                    format,
+                    Manifest.COMPRESSED_FORMAT,
                     baseName,
                     cut.map().cluster(),
-                    cut.map().activeLevel(),
+                    Manifest.levelOf(cut.map()),
                     now,
                     usersChecksum,
                     files,
                     keyspaceFiles,
                     leftOut.keyspaces(),
-                    Feature.LINEAGES.isActive(cut.map().activeLevel()) ? leftOut.mirrors() : List.of(),
+                    leftOut.mirrors(),
                     leasedKeys.get() > 0
-                                    && Feature.LEASED_KEYS_IN_BACKUPS.isActive(
-                                            cut.map().activeLevel())
                             ? target.add(Manifest.Leased.NAME, channel -> writeLeased(leased, channel))
                             : null);
             target.commit(manifest);
-            return new Result(manifest, reader.pausedMillis(), leasedKeys.get(), leftOut.mirrors());
+            return new Result(manifest, reader.pausedMillis(), leasedKeys.get());
         }
     }
 
     /** Returns nothing if the keyspace has been deleted. */
-    private Optional<Manifest.Keyspace> addKeyspace(
-            int number, KeyspaceRecord keyspace, CutReader reader, int format, int level) {
+    private Optional<Manifest.Keyspace> addKeyspace(int number, KeyspaceRecord keyspace, CutReader reader) {
         try {
             return Optional.of(target.add(
-                    Manifest.Keyspace.fileName(number),
-                    channel -> writeKeyspace(number, keyspace, reader, format, level, channel)));
+                    Manifest.Keyspace.fileName(number), channel -> writeKeyspace(number, keyspace, reader, channel)));
         } catch (RingKvException e) {
             if (e.code() != ErrorCode.KEYSPACE_NOT_FOUND) {
                 throw e;
@@ -220,11 +204,9 @@ public final class BackupWriter {
     }
 
     private Manifest.Keyspace writeKeyspace(
-            int number, KeyspaceRecord keyspace, CutReader reader, int format, int level, WritableByteChannel channel)
-            throws IOException {
+            int number, KeyspaceRecord keyspace, CutReader reader, WritableByteChannel channel) throws IOException {
         Written file = writeFile(
                 channel,
-                format,
                 (chain, readers) -> chain.keyspaceRecords(keyspace.getName(), readers),
                 records -> reader.read(KeySource.of(keyspace), records));
         return new Manifest.Keyspace(
@@ -235,15 +217,13 @@ public final class BackupWriter {
                 file.fileBytes,
                 file.digest,
                 file.dataBytes,
-                SavedKeyspaces.of(keyspace, level));
+                SavedKeyspaces.of(keyspace));
     }
 
     private Manifest.Shard writeShard(
-            CutReader reader, Shards.Point point, int format, SortedSpool leased, WritableByteChannel channel)
-            throws IOException {
+            CutReader reader, Shards.Point point, SortedSpool leased, WritableByteChannel channel) throws IOException {
         Written file = writeFile(
                 channel,
-                format,
                 (chain, readers) -> chain.shardRecords(point.range(), point.shardTimeMillis(), readers),
                 records -> reader.read(KeySource.of(point.range()), entry -> {
                     if (entry.getLease().isEmpty()) {
@@ -259,7 +239,7 @@ public final class BackupWriter {
                 file.fileBytes,
                 file.digest,
                 file.dataBytes,
-                format == Manifest.COMPRESSED_FORMAT ? point.shardTimeMillis() : 0);
+                point.shardTimeMillis());
     }
 
     private synchronized void keep(Entry entry, SortedSpool leased) {
@@ -272,14 +252,13 @@ public final class BackupWriter {
     }
 
     private Manifest.Leased writeLeased(SortedSpool leased, WritableByteChannel channel) throws IOException {
-        Written file = writeFile(
-                channel, Manifest.COMPRESSED_FORMAT, (chain, readers) -> Collections.emptyIterator(), records -> {
-                    try {
-                        leased.forEach((key, entry) -> records.accept(Entry.parseFrom(entry)));
-                    } catch (IOException e) {
-                        throw BackupFiles.unsortable(disk, e);
-                    }
-                });
+        Written file = writeFile(channel, (chain, readers) -> Collections.emptyIterator(), records -> {
+            try {
+                leased.forEach((key, entry) -> records.accept(Entry.parseFrom(entry)));
+            } catch (IOException e) {
+                throw BackupFiles.unsortable(disk, e);
+            }
+        });
         return new Manifest.Leased(file.fileBytes, file.digest, file.dataBytes);
     }
 
@@ -292,13 +271,12 @@ public final class BackupWriter {
     /** Writes how the records of a source differ from those of the base. */
     private Written writeFile(
             WritableByteChannel channel,
-            int format,
             BiFunction<BackupChain, DataFile.Readers, Iterator<Entry>> inBase,
             KeyspaceCopy.Source source)
             throws IOException {
         Written written = new Written();
         try (DataFile.Readers readers = new DataFile.Readers()) {
-            DataFile.Writer file = new DataFile.Writer(channel, format == Manifest.COMPRESSED_FORMAT);
+            DataFile.Writer file = new DataFile.Writer(channel);
             Changes.Finder changes = new Changes.Finder(
                     base == null ? Collections.emptyIterator() : inBase.apply(base, readers), file::add);
             source.read(record -> {
@@ -312,8 +290,6 @@ public final class BackupWriter {
         } catch (UncheckedIOException e) {
             throw Objects.requireNonNull(e.getCause());
         }
-        // The earlier formats record only the length of the file.
-        written.dataBytes = format == Manifest.COMPRESSED_FORMAT ? written.dataBytes : written.fileBytes;
         return written;
     }
 }

@@ -3,7 +3,6 @@ package io.ringkv.client.backup;
 import io.ringkv.client.keyspace.IdleKeyspaces;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.ChangeCursor;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -45,9 +44,7 @@ public final class ChangeFeed<T> {
     /** A source that has caught up rests this long, so that a page has many changes. */
     private static final long REST_MILLIS = 100;
 
-    /**
-     * So often a shard is asked which of its idle keyspaces have changed. Below feature level 6, each of them is asked.
-     */
+    /** So often a shard is asked which of its idle keyspaces have changed. */
     private static final long IDLE_MILLIS = 1_000;
 
     private static final Set<ErrorCode> ENDS =
@@ -138,8 +135,8 @@ public final class ChangeFeed<T> {
     private long polledMillis = Long.MIN_VALUE;
 
     /**
-     * With {@code withPrevious}, which needs feature level 5, a change has the entry that it replaced. Only the history
-     * has those, and not the replicas' feeds.
+     * With {@code withPrevious}, a change has the entry that it replaced. Only the history has those, and not the
+     * replicas' feeds.
      */
     public ChangeFeed(Shards shards, Duration timeout, boolean withPrevious, Listener<T> listener) {
         this.shards = shards;
@@ -189,7 +186,7 @@ public final class ChangeFeed<T> {
         }
         for (Cursor cursor : List.copyOf(active)) {
             CompletableFuture<Page> page = cursor.page;
-            if (page == null && cursor.mayBeIdle && Feature.MANY_TENANTS.isActive(map.activeLevel())) {
+            if (page == null && cursor.mayBeIdle) {
                 rest(cursor, map);
             } else if (page == null && polledMillis / cursor.restMillis != previous / cursor.restMillis) {
                 request(cursor, map);
@@ -265,17 +262,17 @@ public final class ChangeFeed<T> {
             return;
         }
         cursor.page = cursor.source.isNative()
-                ? readShard(owner.id(), range, cursor.position, map.activeLevel())
+                ? readShard(owner.id(), range, cursor.position)
                 : readKeyspace(cursor.source, cursor.position);
         var unused = cursor.page.whenComplete((page, failure) -> replies.release());
     }
 
-    private CompletableFuture<Page> readShard(ShardId shard, TokenRange range, ChangeCursor from, int level) {
+    private CompletableFuture<Page> readShard(ShardId shard, TokenRange range, ChangeCursor from) {
         ChangesOp read = from.read(ChangesOp.newBuilder()
                 .setPrefix(true)
                 .setRange(ShardMapMessages.toMessage(range))
                 .setWithPrevious(withPrevious)
-                .setFeed(!withPrevious && Feature.FEEDS.isActive(level)));
+                .setFeed(!withPrevious));
         return shards.call(shard, OperationType.OPERATION_TYPE_CHANGES, read, timeout)
                 .thenApply(reply -> {
                     ChangesResult page = KeyspaceCalls.body(ChangesResult.parser(), reply);

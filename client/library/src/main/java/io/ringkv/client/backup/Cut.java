@@ -14,7 +14,6 @@ import io.ringkv.client.KeyValue;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.backup.Shards.Point;
 import io.ringkv.client.keyspace.KeyspaceCalls;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -72,7 +71,9 @@ public final class Cut implements AutoCloseable {
     private final ShardMap map;
     private final List<Point> points;
     private final long wallTimeMillis;
-    private final boolean isForArchive;
+    /** Whether the shards keep only the later changes of native keys, in their feeds, and not the state at the cut. */
+    private final boolean pinsFeeds;
+
     private long patienceMillis;
     private long pausedNanos;
 
@@ -87,7 +88,7 @@ public final class Cut implements AutoCloseable {
         return new Cut(shards, timeout, RENEWAL_INTERVAL);
     }
 
-    /** Like {@link #take}, but from feature level 7 it {@linkplain #pinsFeeds pins the feeds}. */
+    /** Like {@link #take}, but the shards keep only the later changes of native keys for it, in their feeds. */
     public static Cut takeForArchive(Shards shards, Duration timeout) {
         return new Cut(shards, timeout, RENEWAL_INTERVAL, Cut::mayPass, FIRST_PATIENCE_MILLIS, true);
     }
@@ -110,9 +111,9 @@ public final class Cut implements AutoCloseable {
             Duration renewalInterval,
             Predicate<RingKvException> isRetried,
             long patienceMillis,
-            boolean isForArchive) {
+            boolean pinsFeeds) {
         this.patienceMillis = patienceMillis;
-        this.isForArchive = isForArchive;
+        this.pinsFeeds = pinsFeeds;
         this.shards = shards;
         this.timeout = timeout;
         Taken taken = Waits.retrying(timeout, isRetried, this::attempt);
@@ -137,10 +138,7 @@ public final class Cut implements AutoCloseable {
         results(each(
                 all,
                 i -> shards.call(
-                        all.get(i).id(),
-                        OPERATION_TYPE_RETAIN,
-                        untilUnpinned(current).build(),
-                        timeout)));
+                        all.get(i).id(), OPERATION_TYPE_RETAIN, untilUnpinned().build(), timeout)));
 
         List<CompletableFuture<Reply>> holds = each(all, i -> onHold(OPERATION_TYPE_HOLD, all.get(i), 0));
         IntFunction<CompletableFuture<Reply>> release =
@@ -162,7 +160,7 @@ public final class Cut implements AutoCloseable {
                 i -> onHold(
                         OPERATION_TYPE_CUT,
                         all.get(i),
-                        HoldOp.newBuilder().setName(held.get(i).getRevision()).setFeed(pinsFeeds(current))));
+                        HoldOp.newBuilder().setName(held.get(i).getRevision()).setFeed(pinsFeeds)));
         boolean allAnswered =
                 Waits.result(settled(cuts).completeOnTimeout(false, patienceMillis, TimeUnit.MILLISECONDS));
         List<CompletableFuture<Reply>> releases = each(all, release);
@@ -187,37 +185,21 @@ public final class Cut implements AutoCloseable {
                     all,
                     i -> cuts.get(i)
                             .thenCompose(cut -> shards.call(
-                                    all.get(i).id(),
-                                    OPERATION_TYPE_RETAIN,
-                                    unpin(current, cut.getRevision()),
-                                    HOLD_LIMIT))));
+                                    all.get(i).id(), OPERATION_TYPE_RETAIN, unpin(cut.getRevision()), HOLD_LIMIT))));
             throw e;
         }
     }
 
-    /** From feature level 7, history ends with the pins, so a single backup leaves no cost behind. */
-    private RetainOp.Builder untilUnpinned(ShardMap of) {
-        RetainOp.Builder retain = RetainOp.newBuilder().setFeed(pinsFeeds(of));
-        return Feature.BRIEF_HISTORY.isActive(of.activeLevel()) ? retain.setForMillis(0) : retain;
-    }
-
-    /**
-     * Whether the shards keep only the later changes of native keys for it, in their feeds, and not the state at the
-     * cut.
-     */
-    public boolean pinsFeeds() {
-        return pinsFeeds(map);
-    }
-
-    private boolean pinsFeeds(ShardMap of) {
-        return isForArchive && Feature.FEEDS.isActive(of.activeLevel());
+    /** History ends with the pins, so a single backup leaves no cost behind. */
+    private RetainOp.Builder untilUnpinned() {
+        return RetainOp.newBuilder().setFeed(pinsFeeds).setForMillis(0);
     }
 
     private static Point point(ShardRecord shard, Reply cut) {
         return new Point(shard.id(), shard.range(), cut.getRevision(), cut.getNumber());
     }
 
-    /** Returns a map whose ranges cover the ring exactly once, and whose shards keep history. */
+    /** Returns a map whose ranges cover the ring exactly once. */
     public static ShardMap completeMap(Shards shards) {
         ShardMap map = shards.map();
         if (!map.isComplete()) {
@@ -226,7 +208,6 @@ public final class Cut implements AutoCloseable {
                     .advice("Start the nodes or servers that ringkv status is waiting for, and run the command again")
                     .build();
         }
-        Feature.TRANSACTIONS.require(map.activeLevel(), "A backup or snapshot");
         return map;
     }
 
@@ -249,12 +230,12 @@ public final class Cut implements AutoCloseable {
         return shards.call(shard.id(), type, body, HOLD_LIMIT);
     }
 
-    private RetainOp unpin(ShardMap of, long revision) {
-        return RetainOp.newBuilder().setUnpin(revision).setFeed(pinsFeeds(of)).build();
+    private RetainOp unpin(long revision) {
+        return RetainOp.newBuilder().setUnpin(revision).setFeed(pinsFeeds).build();
     }
 
     private void renew() {
-        forEachShard(point -> untilUnpinned(map).setPin(point.revision()).build(), timeout);
+        forEachShard(point -> untilUnpinned().setPin(point.revision()).build(), timeout);
     }
 
     /** Failures are ignored: a pin lapses by itself, and a scan reports it if history is then missing. */
@@ -285,7 +266,7 @@ public final class Cut implements AutoCloseable {
         return points;
     }
 
-    /** The time of the cut since 1970, by the cluster's clocks; 0 below feature level 6. */
+    /** The time of the cut since 1970, by the cluster's clocks. */
     public long wallTimeMillis() {
         return wallTimeMillis;
     }
@@ -295,16 +276,14 @@ public final class Cut implements AutoCloseable {
      * without it.
      */
     public void reportArchived(Duration ageLimit) {
-        if (Feature.TIMELINES.isActive(map.activeLevel())) {
-            forEachShard(
-                    point -> RetainOp.newBuilder()
-                            .setArchived(ArchivedPoint.newBuilder()
-                                    .setShardTimeMillis(point.shardTimeMillis())
-                                    .setWallTimeMillis(wallTimeMillis)
-                                    .setAgeLimitMillis(ageLimit.toMillis()))
-                            .build(),
-                    HOLD_LIMIT);
-        }
+        forEachShard(
+                point -> RetainOp.newBuilder()
+                        .setArchived(ArchivedPoint.newBuilder()
+                                .setShardTimeMillis(point.shardTimeMillis())
+                                .setWallTimeMillis(wallTimeMillis)
+                                .setAgeLimitMillis(ageLimit.toMillis()))
+                        .build(),
+                HOLD_LIMIT);
     }
 
     /** An upper bound on the pause of writes: from the first CUT to the last RELEASE, in the longest attempt. */
@@ -320,7 +299,7 @@ public final class Cut implements AutoCloseable {
      */
     List<KeyspaceRecord> keyspaces(Consumer<String> closedMirrors) {
         List<KeyspaceRecord> pinned = new ArrayList<>();
-        for (Point point : !Feature.KEYSPACES.isActive(map.activeLevel()) ? List.<Point>of() : points) {
+        for (Point point : points) {
             for (KeyspaceRecord keyspace : Waits.result(shards.keyspacesIn(point.shard(), point.range(), timeout))) {
                 keyspace.getPinsList().stream()
                         .filter(pin -> pin.getShardRevision() == point.revision())
@@ -366,8 +345,8 @@ public final class Cut implements AutoCloseable {
         List<Point> met = points.stream()
                 .filter(point -> ranges.stream().anyMatch(point.range()::intersects))
                 .toList();
-        Iterator<Entry> entries = new RangeScan(
-                shards, OPERATION_TYPE_SCAN_AT, met, bounds.build(), timeout, pinsFeeds() ? onLater : null);
+        Iterator<Entry> entries =
+                new RangeScan(shards, OPERATION_TYPE_SCAN_AT, met, bounds.build(), timeout, pinsFeeds ? onLater : null);
         if (met.stream().allMatch(point -> ranges.stream().anyMatch(range -> range.contains(point.range())))) {
             return entries;
         }
@@ -404,9 +383,7 @@ public final class Cut implements AutoCloseable {
      * those changes.
      */
     public void releaseEarlier(List<Point> earlier) {
-        if (pinsFeeds()) {
-            forEachShard(earlier, point -> unpin(map, point.revision()), HOLD_LIMIT);
-        }
+        forEachShard(earlier, point -> unpin(point.revision()), HOLD_LIMIT);
     }
 
     /** Stops renewing the pins, and leaves them until they lapse. */
@@ -417,7 +394,7 @@ public final class Cut implements AutoCloseable {
     @Override
     public void close() {
         renewals.shutdownNow();
-        forEachShard(point -> unpin(map, point.revision()), HOLD_LIMIT);
+        forEachShard(point -> unpin(point.revision()), HOLD_LIMIT);
     }
 
     private static <T> List<T> each(List<ShardRecord> all, IntFunction<T> function) {

@@ -2,7 +2,6 @@ package io.ringkv.client.backup;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
-import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -86,16 +85,14 @@ final class CutReader implements AutoCloseable {
         scans.forEach((source, scan) -> feed.follow(source, scan.revision, scan));
     }
 
-    /** Takes over the cut. Below feature level 5, changes lack the replaced entries, so it only reads at that cut. */
+    /** Takes over the cut. */
     static CutReader start(PinnedState state, SortedSpool.Disk disk) {
         CutReader reader = new CutReader(
                 state,
                 disk,
                 HISTORY_BYTES_MAX,
                 cut -> Threads.daemon("backup-cut", cut).start());
-        if (Feature.RANGES.isActive(state.cut().map().activeLevel())) {
-            reader.thread.start();
-        }
+        reader.thread.start();
         return reader;
     }
 

@@ -39,7 +39,7 @@ public final class DataFile {
     /** Set in the length of a compressed chunk. */
     private static final int COMPRESSED = 1 << 31;
 
-    /** Release 0.3 restores each chunk with one LOAD, and this bounds the time for which a shard applies it. */
+    /** Bounds the time for which a shard applies a LOAD. */
     public static final int CHUNK_RECORDS = 4096;
 
     private DataFile() {}
@@ -47,15 +47,13 @@ public final class DataFile {
     /** Appends records to a new file. Not thread-safe. */
     public static final class Writer {
         private final WritableByteChannel channel;
-        private final boolean compresses;
         private final LoadOp.Builder chunk = LoadOp.newBuilder();
         private long fileBytes;
         private int chunkBytes;
 
-        /** Begins a file, which may be compressed only from format 3. */
-        public Writer(WritableByteChannel channel, boolean compresses) {
+        /** Begins a file. */
+        public Writer(WritableByteChannel channel) {
             this.channel = channel;
-            this.compresses = compresses;
             write(ByteBuffer.wrap(MAGIC));
         }
 
@@ -84,7 +82,7 @@ public final class DataFile {
                 return;
             }
             byte[] plain = chunk.build().toByteArray();
-            byte[] compressed = compresses ? Chunks.compress(plain) : null;
+            byte[] compressed = Chunks.compress(plain);
             byte[] payload = compressed == null ? plain : compressed;
             write(ByteBuffer.allocate(CHUNK_HEADER_BYTES)
                     .putInt(payload.length | (compressed == null ? 0 : COMPRESSED))

@@ -3,7 +3,6 @@ package io.ringkv.client.backup;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspacePager;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
@@ -70,15 +69,12 @@ public final class KeyspaceCopy {
     /** Asks the leaders of all shards for their keyspaces. */
     public static List<KeyspaceRecord> list(Shards shards, Duration timeout) {
         return Waits.retrying(timeout, e -> e.code() == ErrorCode.RANGE_CHANGED, () -> {
-            ShardMap map = shards.map();
-            return !Feature.KEYSPACES.isActive(map.activeLevel())
-                    ? List.of()
-                    : Waits.inParallel(
-                                    map.shards(),
-                                    shard -> Waits.result(shards.keyspacesIn(shard.id(), shard.range(), timeout)))
-                            .stream()
-                            .flatMap(List::stream)
-                            .toList();
+            return Waits.inParallel(
+                            shards.map().shards(),
+                            shard -> Waits.result(shards.keyspacesIn(shard.id(), shard.range(), timeout)))
+                    .stream()
+                    .flatMap(List::stream)
+                    .toList();
         });
     }
 
@@ -137,10 +133,7 @@ public final class KeyspaceCopy {
         return replace(unfenced(), source, wanted, deletedKeys, whileClosed);
     }
 
-    /**
-     * The present record, unless it is fenced or an open mirror. Below feature level 7, the shard would let a load
-     * replace a fence.
-     */
+    /** The present record, unless it is fenced or an open mirror. */
     private KeyspaceRecord unfenced() {
         KeyspaceRecord former = Waits.result(calls.describe());
         if (former.getState() == State.OPEN && KeyspaceMirrors.isFenced(former)) {
@@ -237,11 +230,6 @@ public final class KeyspaceCopy {
                 int owner = entry.getKey().isEmpty() ? KeyspaceMessages.ownerOf(entry) : 0;
                 if (owner == 0) {
                     complete.accept(entry);
-                } else if (!Feature.RESTORED_LEASE_OWNERS.isActive(cluster.activeLevel())) {
-                    missing.accept(nameOf(entry.getLease()) + " no longer belongs to "
-                            + backup.ownerIn(file.name(), owner).orElse("its user")
-                            + ", because that needs feature level " + Feature.RESTORED_LEASE_OWNERS.level() + ".");
-                    complete.accept(KeyspaceMessages.withOwner(entry, 0));
                 } else {
                     // The tag of a keyspace's user depends on the name of the keyspace.
                     String user = backup.ownerIn(file.name(), owner).orElse("");

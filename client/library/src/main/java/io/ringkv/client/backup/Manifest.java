@@ -12,6 +12,7 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.text.TextEncoding;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.KeyspaceLimits;
@@ -192,6 +193,19 @@ public record Manifest(
     /** The size of all records, which a restore loads. */
     public long dataBytes() {
         return files().stream().mapToLong(File::dataBytes).sum();
+    }
+
+    /**
+     * The level to record for a cut. Only shards of level 7 or higher take part in one, but the map may lag behind
+     * them.
+     */
+    public static int levelOf(ShardMap map) {
+        return Math.max(map.activeLevel(), Feature.LINEAGES.level());
+    }
+
+    /** Whether the leases of its keyspaces record their owners. */
+    public boolean hasLeaseOwners() {
+        return Feature.RESTORED_LEASE_OWNERS.isActive(level);
     }
 
     /** Release 0.6 can back up a cluster of feature level 7, but leaves out the fences, alarms and mirrors. */

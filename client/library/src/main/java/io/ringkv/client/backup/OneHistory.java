@@ -26,8 +26,7 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The shards as a backup reads them. Revisions repeat in a cluster that has gone back to a cold copy, so this compares
- * the timelines of each reply with the newest that it has seen. Below feature level 6 there are none, and every reply
- * passes. Thread-safe.
+ * the timelines of each reply with the newest that it has seen. Thread-safe.
  *
  * <p>Invariant: all reads that succeed are of one history. After the first reply of another, all fail with
  * {@code HISTORY_GONE}.

@@ -4,7 +4,6 @@ import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspacePager;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -154,7 +153,7 @@ public final class PinnedState {
     }
 
     /**
-     * The same for a cut that may {@linkplain Cut#pinsFeeds pin only the feeds}.
+     * The same for a cut that may {@linkplain Cut#takeForArchive pin only the feeds}.
      *
      * @param onLater runs when native keys were read in a later state than that of the cut
      */
@@ -163,14 +162,10 @@ public final class PinnedState {
                 source.isNative()
                         ? cut.scan(
                                 List.of(source.range()),
-                                ScanOp.newBuilder().setStart(after).setBackground(givesWay()),
+                                ScanOp.newBuilder().setStart(after).setBackground(true),
                                 onLater)
                         : scanKeyspace(source, after),
                 entry -> !entry.getKey().equals(after));
-    }
-
-    private boolean givesWay() {
-        return Feature.BACKGROUND_READS.isActive(cut.map().activeLevel());
     }
 
     private Iterator<Entry> scanKeyspace(KeySource source, ByteString start) {
@@ -180,7 +175,7 @@ public final class PinnedState {
             throw calls.notFound();
         }
         return entries(KeyspacePager.ofKeys(
-                read -> calls.read(read.setBackground(givesWay())),
+                read -> calls.read(read.setBackground(true)),
                 source.id(),
                 revision,
                 start.isEmpty() ? KeyspaceMessages.ZERO : start));

@@ -56,7 +56,7 @@ public final class Users {
     }
 
     /** Waits for the rules of this moment only, because other keyspaces may change their users all the time. */
-    public void awaitServers() {
+    private void awaitServers() {
         AtomicLong awaited = new AtomicLong();
         retrying(() -> {
             // Naming any keyspace keeps the answer small.

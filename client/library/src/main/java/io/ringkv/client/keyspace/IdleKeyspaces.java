@@ -71,7 +71,7 @@ public final class IdleKeyspaces {
         return waiters.isEmpty();
     }
 
-    /** The next request to the shard, which needs release 0.6. */
+    /** The next request to the shard. */
     public KeyspaceReadOp request(boolean waits) {
         return KeyspaceReadOp.newBuilder()
                 .setList(ShardMapMessages.toMessage(range))
@@ -80,10 +80,7 @@ public final class IdleKeyspaces {
                 .build();
     }
 
-    /**
-     * Like {@link #request}, but it waits on while only busy keyspaces change for which nobody waits. Needs feature
-     * level 7.
-     */
+    /** Like {@link #request}, but it waits on while only busy keyspaces change for which nobody waits. */
     public KeyspaceReadOp requestIgnoringBusy() {
         ignored = List.copyOf(busy);
         return request(true).toBuilder().addAllIgnored(ignored).build();

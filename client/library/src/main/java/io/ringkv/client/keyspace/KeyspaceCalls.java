@@ -6,9 +6,6 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.Feature;
-import io.ringkv.common.FeatureLevel;
-import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
@@ -25,12 +22,10 @@ import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.MirrorStep;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
-import io.ringkv.rpc.support.LegacyKeyspaceOps;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /**
@@ -73,11 +68,7 @@ public final class KeyspaceCalls {
     }
 
     private CompletableFuture<KeyspacePage> read(KeyspaceReadOp read, Consistency consistency) {
-        return callOrLegacy(
-                        OperationType.OPERATION_TYPE_KEYSPACE_READ,
-                        read,
-                        LegacyKeyspaceOps::withoutAccessVersion,
-                        consistency)
+        return call(OperationType.OPERATION_TYPE_KEYSPACE_READ, read, consistency)
                 .thenApply(reply -> body(KeyspacePage.parser(), reply));
     }
 
@@ -87,33 +78,11 @@ public final class KeyspaceCalls {
     }
 
     public CompletableFuture<Reply> write(KeyspaceWriteOp.Builder write) {
-        return callOrLegacy(
+        return call(
                 write.hasRenew()
                         ? OperationType.OPERATION_TYPE_KEYSPACE_RENEW
                         : OperationType.OPERATION_TYPE_KEYSPACE_WRITE,
-                write.setName(name).build(),
-                LegacyKeyspaceOps::withoutAccessVersion,
-                Consistency.CONSISTENCY_LINEARIZABLE);
-    }
-
-    /**
-     * Sends the operation, or its form for release 0.6 if the cluster may still have such servers. That form lacks a
-     * check of access, so a client without a shard map does not guess: it sends the present form, and the other only
-     * after a refusal.
-     */
-    private <T extends MessageLite> CompletableFuture<Reply> callOrLegacy(
-            OperationType type, T operation, UnaryOperator<T> legacy, Consistency consistency) {
-        int level = calls.level();
-        if (level != FeatureLevel.LOWEST) {
-            return call(
-                    type, Feature.KEYSPACE_LIVES.isActive(level) ? operation : legacy.apply(operation), consistency);
-        }
-        return call(type, operation, consistency)
-                .exceptionallyCompose(failure -> Futures.cause(failure) instanceof RingKvException refusal
-                                && refusal.code() == ErrorCode.OPERATION_UNSUPPORTED
-                                && !Feature.KEYSPACE_LIVES.isActive(calls.level())
-                        ? call(type, legacy.apply(operation), consistency)
-                        : CompletableFuture.failedFuture(failure));
+                write.setName(name).build());
     }
 
     /** Whether a transaction exceeds what one operation may have, in bytes or in elements. */
@@ -185,10 +154,9 @@ public final class KeyspaceCalls {
     }
 
     public CompletableFuture<Reply> administer(long id, KeyspaceAdminOp.Builder change) {
-        KeyspaceAdminOp operation = change.setName(name).setId(id).build();
         return call(
                 OperationType.OPERATION_TYPE_KEYSPACE_ADMIN,
-                !Feature.LINEAGES.isActive(calls.level()) ? LegacyKeyspaceOps.withoutLineages(operation) : operation);
+                change.setName(name).setId(id).build());
     }
 
     /** Creates the keyspace, and returns its id. It does not {@linkplain KeyspaceLives#end end} a former one. */

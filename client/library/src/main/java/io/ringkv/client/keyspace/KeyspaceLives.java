@@ -2,7 +2,6 @@ package io.ringkv.client.keyspace;
 
 import com.google.common.collect.Lists;
 import io.ringkv.client.ClusterAdmin;
-import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -93,13 +92,8 @@ public final class KeyspaceLives {
 
     /** Ends the access to a keyspace. It must be deleted first, because this also ends its protection. */
     public CompletableFuture<?> end(KeyspaceRecord deleted, KeyspaceEnd.Users users) {
-        if (areRecorded()) {
-            return recordEnd(deleted, users)
-                    .thenCompose(reply -> shutOutEarlierRules(deleted.getId(), reply.getAccessVersion()));
-        }
-        return !Feature.KEYSPACE_TENANTS.isActive(keyspace.calls().level()) || users == KeyspaceEnd.Users.KEEP
-                ? CompletableFuture.allOf()
-                : change(AccessChange.newBuilder().setDeleteKeyspace(true));
+        return recordEnd(deleted, users)
+                .thenCompose(reply -> shutOutEarlierRules(deleted.getId(), reply.getAccessVersion()));
     }
 
     private CompletableFuture<ChangeReply> recordEnd(KeyspaceRecord life, KeyspaceEnd.Users users) {
@@ -141,7 +135,7 @@ public final class KeyspaceLives {
      */
     public CompletableFuture<?> endIfDeleted(
             KeyspaceRecord former, KeyspaceEnd.Users users, Consumer<String> warnings) {
-        if (!areRecorded() || former.getState() != KeyspaceRecord.State.DELETED || former.getId() == 0) {
+        if (former.getState() != KeyspaceRecord.State.DELETED || former.getId() == 0) {
             return CompletableFuture.allOf();
         }
         return deleted()
@@ -174,9 +168,6 @@ public final class KeyspaceLives {
      * @param backup the rules that were saved with it
      */
     public CompletableFuture<?> resume(List<Long> ids, AccessRules backup) {
-        if (!areRecorded()) {
-            return CompletableFuture.allOf();
-        }
         List<DeletedKeyspace> saved = KeyspaceRules.deleted(backup, keyspace.name());
         return deleted().thenCompose(present -> {
             KeyspaceContinuation.Builder source =
@@ -218,9 +209,7 @@ public final class KeyspaceLives {
 
     /** Whether the certificates of any deleted keyspace of the name are refused. */
     public CompletableFuture<Boolean> refusesCertificates() {
-        return areRecorded()
-                ? deleted().thenApply(lives -> !lives.stream().allMatch(DeletedKeyspace::getAccepted))
-                : CompletableFuture.completedFuture(false);
+        return deleted().thenApply(lives -> !lives.stream().allMatch(DeletedKeyspace::getAccepted));
     }
 
     /**
@@ -231,7 +220,7 @@ public final class KeyspaceLives {
      * @param sourceIds empty if the source had another name, or does not record its {@linkplain #idsOf ids}
      */
     public CompletableFuture<Boolean> mayHaveOtherOwner(KeyspaceRecord present, List<Long> sourceIds) {
-        if (!areRecorded() || present.getState() == KeyspaceRecord.State.DELETED) {
+        if (present.getState() == KeyspaceRecord.State.DELETED) {
             return keepsLaterOwner(sourceIds);
         }
         return rules().thenApply(rules -> mayHaveOtherOwner(rules, present, sourceIds));
@@ -255,7 +244,7 @@ public final class KeyspaceLives {
      * then have access.
      */
     public CompletableFuture<?> requireSameOwner(KeyspaceRecord present, List<Long> sourceIds) {
-        if (!areRecorded() || present.getState() == KeyspaceRecord.State.DELETED || sourceIds.isEmpty()) {
+        if (present.getState() == KeyspaceRecord.State.DELETED || sourceIds.isEmpty()) {
             return CompletableFuture.allOf();
         }
         return rules().thenAccept(rules -> {
@@ -281,9 +270,7 @@ public final class KeyspaceLives {
 
     /** Whether the access to the source of a load has ended here, and an unrelated keyspace has left its users. */
     public CompletableFuture<Boolean> keepsLaterOwner(List<Long> sourceIds) {
-        return areRecorded()
-                ? deleted().thenApply(lives -> keepsLaterOwner(lives, sourceIds))
-                : CompletableFuture.completedFuture(false);
+        return deleted().thenApply(lives -> keepsLaterOwner(lives, sourceIds));
     }
 
     static boolean keepsLaterOwner(List<DeletedKeyspace> lives, List<Long> ids) {
@@ -301,9 +288,7 @@ public final class KeyspaceLives {
      * but give no access back.
      */
     public CompletableFuture<List<Long>> idsEndedSince(Instant backup) {
-        return areRecorded()
-                ? deleted().thenApply(lives -> idsEndedSince(lives, backup))
-                : CompletableFuture.completedFuture(List.of());
+        return deleted().thenApply(lives -> idsEndedSince(lives, backup));
     }
 
     static List<Long> idsEndedSince(List<DeletedKeyspace> lives, Instant backup) {
@@ -353,11 +338,6 @@ public final class KeyspaceLives {
                 .build();
         return managers.ask(question, keyspace.timeout())
                 .thenApply(answer -> answer.getAccess().getRules());
-    }
-
-    /** Whether the managers record the ends of keyspaces, by the feature level that the client knows. */
-    public boolean areRecorded() {
-        return Feature.KEYSPACE_LIVES.isActive(keyspace.calls().level());
     }
 
     private CompletableFuture<ChangeReply> change(AccessChange.Builder change) {

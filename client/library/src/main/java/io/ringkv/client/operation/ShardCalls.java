@@ -4,7 +4,6 @@ import com.google.protobuf.MessageLite;
 import io.grpc.ManagedChannel;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.operation.OperationRequest.Target;
-import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.Consistency;
@@ -50,11 +49,6 @@ public interface ShardCalls {
     /** A new channel to one server, which the caller shuts down; empty if these calls cannot make one. */
     default Optional<ManagedChannel> connect(HostPort address) {
         return Optional.empty();
-    }
-
-    /** The feature level in the client's shard map; the lowest if it has none yet. */
-    default int level() {
-        return FeatureLevel.LOWEST;
     }
 
     /** The calls of a client from {@link RingKvClient#connect}, or of a wrapper around one. */

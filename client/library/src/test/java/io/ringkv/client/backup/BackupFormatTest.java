@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class BackupFormatTest {
-    private static final Path FORMAT_1 = SourceTree.path("client/library/src/test/resources/backup-format-1");
+    static final Path FORMAT_1 = SourceTree.path("client/library/src/test/resources/backup-format-1");
     private static final Progress SILENT = Progress.NONE;
 
     /** The records of {@link #FORMAT_1}. */

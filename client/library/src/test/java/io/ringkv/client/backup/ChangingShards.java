@@ -6,7 +6,6 @@ import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -127,6 +126,9 @@ public final class ChangingShards implements Shards, ShardCalls {
     /** Whether some reads fail. */
     public boolean isFlaky;
 
+    /** False lets a writer produce points without a position, as the archives of release 0.5 have them. */
+    public boolean hasTimelines = true;
+
     /** How many leases a read of them returns. */
     public int leaseCount = 1;
 
@@ -137,9 +139,8 @@ public final class ChangingShards implements Shards, ShardCalls {
     public Runnable beforeKeyspaceRead = () -> {};
 
     private final Random random;
-    private int level = Feature.TIMELINES.level();
     private long lastTimeline;
-    private ShardMap map = FakeShards.mapOf(1, level);
+    private ShardMap map = FakeShards.mapOf(1);
     private List<Log> logs = List.of(new Log());
     private Log keyspace = new Log();
     private final KeyspaceRecord.Builder description =
@@ -151,11 +152,6 @@ public final class ChangingShards implements Shards, ShardCalls {
         this.random = random;
         elect();
         IntStream.range(0, KEYS).forEach(i -> write());
-    }
-
-    public void setLevel(int featureLevel) {
-        level = featureLevel;
-        map = FakeShards.mapOf(logs.size(), level);
     }
 
     public void advanceShardTime(Duration duration) {
@@ -215,7 +211,7 @@ public final class ChangingShards implements Shards, ShardCalls {
 
     /** Halves every shard. */
     public void split() {
-        ShardMap halves = FakeShards.mapOf(Math.min(4, 2 * logs.size()), level);
+        ShardMap halves = FakeShards.mapOf(Math.min(4, 2 * logs.size()));
         logs = halves.shards().stream()
                 .map(half -> logAt(half.range().endInclusive()).copy(KeySource.of(half.range())::owns))
                 .toList();
@@ -297,7 +293,7 @@ public final class ChangingShards implements Shards, ShardCalls {
                 .setRevision(log.revision)
                 .addAllTimelines(log.timelines)
                 .build();
-        if (!Feature.TIMELINES.isActive(level)) {
+        if (!hasTimelines) {
             return reply.build();
         } else if (type == OperationType.OPERATION_TYPE_CUT) {
             reply.setBody(CutResult.newBuilder()

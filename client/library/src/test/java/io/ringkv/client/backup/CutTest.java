@@ -26,7 +26,6 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 final class CutTest {
@@ -101,7 +100,7 @@ final class CutTest {
 
     @Test
     void beginsAgainIfTheRangesHaveChanged() {
-        cluster.published = FakeShards.mapOf(2, 2);
+        cluster.published = FakeShards.mapOf(2);
         once(1, OPERATION_TYPE_HOLD, () -> {
             cluster.published = cluster.actual;
             return FakeShards.now();
@@ -113,23 +112,14 @@ final class CutTest {
     @Test
     void refusesAMapWithAGap() {
         ShardMap map = cluster.actual;
-        cluster.published = new ShardMap(map.cluster(), 1, 1, map.shards().subList(0, 2), List.of(), List.of(), 2);
+        cluster.published =
+                new ShardMap(map.cluster(), 1, 1, map.shards().subList(0, 2), List.of(), List.of(), map.activeLevel());
 
         assertThatThrownBy(() -> Cut.take(cluster, Duration.ofMillis(1))).hasMessageContaining("not placed");
     }
 
     @Test
-    void refusesAClusterThatWasNotUpgraded() {
-        cluster.published = FakeShards.mapOf(3, 1);
-
-        assertThatThrownBy(() -> Cut.take(cluster, TIMEOUT)).hasMessageContaining("ringkv cluster upgrade");
-    }
-
-    @ParameterizedTest
-    @CsvSource({"6, false", "7, true"})
-    void renewsItsPinsAndAsksForBriefHistoryOnlyIfAllServersKnowIt(int level, boolean isBrief)
-            throws InterruptedException {
-        cluster.published = FakeShards.mapOf(3, level);
+    void renewsItsPinsAndAsksForBriefHistory() throws InterruptedException {
         CountDownLatch twoRounds = new CountDownLatch(6);
         try (Cut cut = new Cut(cluster, TIMEOUT, Duration.ofMillis(1))) {
             cluster.before = (shard, type) -> {
@@ -141,7 +131,7 @@ final class CutTest {
 
             assertThat(twoRounds.await(60, TimeUnit.SECONDS)).isTrue();
             assertThat(List.copyOf(cluster.retains))
-                    .allMatch(retain -> retain.hasForMillis() == isBrief)
+                    .allMatch(RetainOp::hasForMillis)
                     .map(RetainOp::getPin)
                     .contains(cut.points().get(0).revision());
         }
@@ -159,7 +149,7 @@ final class CutTest {
             while (scan.hasNext()) {
                 found.add(scan.next().key().toString());
                 if (found.size() == 10 || found.size() == 50) {
-                    one.actual = FakeShards.mapOf(found.size() == 10 ? 2 : 4, 2);
+                    one.actual = FakeShards.mapOf(found.size() == 10 ? 2 : 4);
                     one.published = one.actual;
                 }
             }

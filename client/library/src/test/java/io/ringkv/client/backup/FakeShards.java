@@ -3,6 +3,7 @@ package io.ringkv.client.backup;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.ringkv.client.keyspace.KeyspaceCalls;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -74,7 +75,7 @@ public final class FakeShards implements Shards {
         for (int i = 0; i < count; i++) {
             shards.add(new Shard());
         }
-        actual = mapOf(count, 2);
+        actual = mapOf(count);
         published = actual;
     }
 
@@ -82,7 +83,7 @@ public final class FakeShards implements Shards {
         return CompletableFuture.completedFuture(true);
     }
 
-    public static ShardMap mapOf(int count, int level) {
+    public static ShardMap mapOf(int count) {
         List<ShardRecord> records = Ring.equalArcs(count).arcs().stream()
                 .map(arc -> new ShardRecord(
                         arc.shard(),
@@ -94,7 +95,7 @@ public final class FakeShards implements Shards {
                         List.of(new ReplicaRecord(new ServerId(1), ReplicaRole.VOTER)),
                         null))
                 .toList();
-        return new ShardMap(new ClusterId(new UUID(7, 7)), 1, 1, records, List.of(), List.of(), level);
+        return new ShardMap(new ClusterId(new UUID(7, 7)), 1, 1, records, List.of(), List.of(), FeatureLevel.HIGHEST);
     }
 
     public static Entry.Builder entry(String key, String value) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.id.ClusterId;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.Entry;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,6 +31,7 @@ final class IncrementalBackupTest {
     private final Random random = new Random(1);
     private final List<Entry> entries = new ArrayList<>();
     private long shardTimeMillis = FakeShards.SHARD_TIME_MILLIS;
+    private ClusterId clusterId = FakeShards.mapOf(1).cluster();
 
     private Entry randomEntry(int number) {
         byte[] value = new byte[200];
@@ -45,10 +48,10 @@ final class IncrementalBackupTest {
         }
     }
 
-    private Manifest write(String name, @Nullable String base, int shards, int level) {
+    private Manifest write(String name, @Nullable String base, int shards) {
         FakeShards cluster = new FakeShards(shards);
-        cluster.actual = FakeShards.mapOf(shards, level);
-        cluster.published = cluster.actual;
+        ShardMap map = cluster.actual;
+        cluster.published = new ShardMap(clusterId, 1, 1, map.shards(), List.of(), List.of(), map.activeLevel());
         cluster.shardTimeMillis = shardTimeMillis;
         cluster.entries.addAll(entries);
         return BackupWriter.write(
@@ -67,7 +70,7 @@ final class IncrementalBackupTest {
     @Test
     void aChainFollowsWritesDeletionsSplitsAndPassingTime() {
         fill();
-        write("0", null, 1, 4);
+        write("0", null, 1);
         for (int day = 1; day <= 3; day++) {
             shardTimeMillis += 1_000;
             int changed = random.nextInt(KEYS - 10);
@@ -77,8 +80,8 @@ final class IncrementalBackupTest {
             entries.remove(random.nextInt(entries.size()));
             entries.add(randomEntry(KEYS + day));
 
-            Manifest incremental = write("" + day, "" + (day - 1), 1 << day, 4);
-            Manifest full = write("full " + day, null, 1 << day, 4);
+            Manifest incremental = write("" + day, "" + (day - 1), 1 << day);
+            Manifest full = write("full " + day, null, 1 << day);
 
             assertThat(read("" + day)).isEqualTo(read("full " + day)).hasSize(KEYS);
             assertThat(incremental.dataBytes()).isEqualTo(full.dataBytes());
@@ -88,12 +91,15 @@ final class IncrementalBackupTest {
 
     @Test
     void buildsOnABackupOfAnEarlierFormat() {
-        fill();
-        assertThat(write("old", null, 2, 3).format()).isOne();
-        shardTimeMillis += 1_000;
-        entries.remove(0);
-        write("new", "old", 2, 3);
-        write("full", null, 2, 4);
+        Backup old = Backup.check(BackupFormatTest.FORMAT_1, Progress.NONE);
+        assertThat(old.manifest().format()).isOne();
+        clusterId = old.manifest().cluster();
+        entries.addAll(BackupFormatTest.records(old));
+        entries.removeFirst();
+        entries.add(randomEntry(1));
+
+        write("new", BackupFormatTest.FORMAT_1.toAbsolutePath().toString(), 2);
+        write("full", null, 2);
 
         assertThat(read("new")).isEqualTo(read("full"));
     }
@@ -103,7 +109,7 @@ final class IncrementalBackupTest {
         for (int number = 0; number < KEYS; number++) {
             entries.add(entry("key " + number, ("value " + number).repeat(200)).build());
         }
-        Manifest manifest = write("text", null, 1, 4);
+        Manifest manifest = write("text", null, 1);
 
         assertThat(manifest.fileBytes()).isLessThan(manifest.dataBytes() / 10);
         assertThat(read("text")).containsExactlyInAnyOrderElementsOf(entries);
@@ -112,9 +118,9 @@ final class IncrementalBackupTest {
     @Test
     void namesTheMissingOrDamagedLinkAndFindsARenamedOne() throws IOException {
         fill();
-        String first = write("first", null, 1, 4).id();
-        write("second day", "first", 1, 4);
-        write("third", "second day", 1, 4);
+        String first = write("first", null, 1).id();
+        write("second day", "first", 1);
+        write("third", "second day", 1);
 
         Files.move(directory.resolve("first"), directory.resolve("renamed"));
         assertThat(read("third")).hasSize(KEYS);
@@ -132,7 +138,7 @@ final class IncrementalBackupTest {
                         "second day",
                         first,
                         directory.toRealPath().resolve("first").toString());
-        assertThatThrownBy(() -> write("fourth", "third", 1, 4)).hasMessageContaining(first);
+        assertThatThrownBy(() -> write("fourth", "third", 1)).hasMessageContaining(first);
         assertThat(directory.resolve("fourth")).doesNotExist();
     }
 }

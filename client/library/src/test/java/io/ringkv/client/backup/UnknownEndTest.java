@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 final class UnknownEndTest {
     private static final Manifest LEVEL_6 = manifest(6, SavedKeyspace.getDefaultInstance());
     private static final Manifest BY_OLD_RELEASE = manifest(7, SavedKeyspace.getDefaultInstance());
-    private static final Manifest COMPLETE = manifest(7, SavedKeyspaces.of(KeyspaceRecord.getDefaultInstance(), 7));
+    private static final Manifest COMPLETE = manifest(7, SavedKeyspaces.of(KeyspaceRecord.getDefaultInstance()));
 
     @Test
     void warnsIfTheOldReleaseHasWrittenTheStateOrTheNewestPointAtLevel7() {

@@ -156,10 +156,7 @@ public enum ErrorCode {
             "The keyspace has reached its quota or its limit of leases.",
             "Delete keys or leases, or raise the quota with ringkv keyspace set."),
     LEASE_EXISTS(316, "The keyspace has a lease with this id.", "Choose another id."),
-    TOO_MANY_KEYSPACES(
-            317,
-            "The shard of this name has 16 000 keyspaces, or 1000 below feature level 6.",
-            "Split the shard, or choose another name."),
+    TOO_MANY_KEYSPACES(317, "The shard of this name has 16 000 keyspaces.", "Split the shard, or choose another name."),
     KEYSPACE_CORRUPT(
             318,
             "A client has raised the keyspace's alarm CORRUPT.",

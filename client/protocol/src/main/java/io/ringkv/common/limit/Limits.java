@@ -148,9 +148,7 @@ public final class Limits {
     /** Maximum number of leases of a shard. */
     public static final int MAX_LEASES = 100_000;
 
-    /**
-     * Maximum number of watch requests that wait at one shard. From feature level 3, a client's watches share requests.
-     */
+    /** Maximum number of watch requests that wait at one shard. A client's watches share requests. */
     public static final int MAX_WATCHES = 10_000;
 
     /** Maximum number of keys and prefixes in one watch request. */

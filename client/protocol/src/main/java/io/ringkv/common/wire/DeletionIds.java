@@ -4,7 +4,7 @@ import java.util.HexFormat;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
-/** The id of a bulk deletion as text. It begins like the much longer ids that release 0.5 has printed. */
+/** The id of a bulk deletion as text. It begins like the much longer id of a snapshot. */
 public final class DeletionIds {
     private static final String PREFIX = "rkv1_";
     private static final Pattern ID = Pattern.compile(PREFIX + "(?!0{16})[0-9a-f]{16}");

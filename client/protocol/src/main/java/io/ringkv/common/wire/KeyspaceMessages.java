@@ -1,7 +1,6 @@
 package io.ringkv.common.wire;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.ring.KeyHash;
@@ -86,10 +85,7 @@ public final class KeyspaceMessages {
                 .build();
     }
 
-    /**
-     * Whether any limit other than the quota and the history size is set. Callers then require only
-     * {@link Feature#KEYSPACE_TENANTS}, so a limit of a later feature level needs its own check.
-     */
+    /** Whether any limit other than the quota and the history size is set. */
     public static boolean limitsRequests(KeyspaceLimits limits) {
         return !limits.toBuilder()
                 .clearQuotaBytes()

@@ -1,6 +1,5 @@
 package io.ringkv.rpc.support;
 
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
@@ -147,18 +146,16 @@ public final class KeyspaceMirrors {
     /**
      * The time up to which the name of a keyspace is known to have been its owner's. A mirror and a fenced keyspace
      * have their original in another cluster, where the name may have changed hands since. For any other keyspace, it
-     * is {@code Long.MAX_VALUE}. A fence from below feature level 7 has no date, so from that level on it is 0.
-     *
-     * @param level of the cluster
+     * is {@code Long.MAX_VALUE}. A fence from below feature level 7 has no date, so it is 0.
      */
-    public static long ownedUntilMillis(KeyspaceRecord keyspace, int level) {
+    public static long ownedUntilMillis(KeyspaceRecord keyspace) {
         long fenced = keyspace.getFencedWallMillis();
         if (keyspace.hasMirror()) {
             return keyspace.getMirror().getSource().getName().equals(keyspace.getName())
                     ? Math.max(fenced, equalWallMillis(keyspace.getMirror()))
                     : Long.MAX_VALUE;
         }
-        return (fenced != 0 || Feature.LINEAGES.isActive(level)) && isSealed(keyspace) ? fenced : Long.MAX_VALUE;
+        return isSealed(keyspace) ? fenced : Long.MAX_VALUE;
     }
 
     /** Whether a process follows the mirror, and reports no problem. */

@@ -30,10 +30,7 @@ public final class KeyspaceRules {
     public static final String EXPOSURE_ADVICE =
             "To close the other ports, add an admin (ringkv user add NAME --role admin) and run ringkv auth enable.";
 
-    /**
-     * Larger rules are stored, sent and compared in parts. They cannot exist below feature level 6, so no earlier
-     * release meets those forms.
-     */
+    /** Larger rules are stored, sent and compared in parts. */
     public static final int WHOLE_BYTES_MAX = 2 << 20;
 
     private static final int PIECE_BYTES = 200 << 10;

@@ -3,7 +3,6 @@ package io.ringkv.rpc.support;
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import at.favre.lib.crypto.bcrypt.LongPasswordStrategies;
 import com.google.protobuf.ByteString;
-import io.ringkv.common.Feature;
 import io.ringkv.rpc.PasswordHash;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -28,14 +27,9 @@ public final class Passwords {
 
     private Passwords() {}
 
-    /**
-     * Hashes the password of a keyspace's user: with bcrypt, unless the cluster's feature level or the length forbids
-     * that. Slow.
-     */
-    public static PasswordHash hashInKeyspace(String password, int level) {
-        return Feature.PORTABLE_USERS.isActive(level) && fitsBcrypt(password)
-                ? bcrypt(password)
-                : Secrets.hash(password, Secrets.ITERATIONS);
+    /** Hashes the password of a keyspace's user: with bcrypt, unless it is too long for that. Slow. */
+    public static PasswordHash hashInKeyspace(String password) {
+        return fitsBcrypt(password) ? bcrypt(password) : Secrets.hash(password, Secrets.ITERATIONS);
     }
 
     public static boolean fitsBcrypt(String password) {

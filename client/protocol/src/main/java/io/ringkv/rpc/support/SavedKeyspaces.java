@@ -1,6 +1,5 @@
 package io.ringkv.rpc.support;
 
-import io.ringkv.common.Feature;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.KeyspaceAdminOp;
@@ -26,11 +25,8 @@ public final class SavedKeyspaces {
 
     private SavedKeyspaces() {}
 
-    /** What a backup at this feature level holds of a record, besides its revision and limits. */
-    public static SavedKeyspace of(KeyspaceRecord keyspace, int level) {
-        if (!Feature.LINEAGES.isActive(level)) {
-            return SavedKeyspace.getDefaultInstance();
-        }
+    /** What a backup holds of a record, besides its revision and limits. */
+    public static SavedKeyspace of(KeyspaceRecord keyspace) {
         SavedKeyspace.Builder saved = SavedKeyspace.newBuilder()
                 .setLineage(Lineages.ofState(keyspace))
                 .addAllAlarms(keyspace.getAlarmsList())
@@ -64,9 +60,7 @@ public final class SavedKeyspaces {
      */
     public static SavedKeyspace returning(SavedKeyspace saved, String original, ShardMap cluster, String name) {
         SavedKeyspace.Builder returning = saved.toBuilder();
-        if (!Feature.LINEAGES.isActive(cluster.activeLevel())) {
-            returning.clearMirror().clearAlarms();
-        } else if (!name.equals(original)) {
+        if (!name.equals(original)) {
             if (!saved.getMirror().getSource().getName().equals(name)) {
                 // Keyspaces that were filled from one template must not count as each other's continuation.
                 returning.clearLineage();
@@ -160,11 +154,9 @@ public final class SavedKeyspaces {
                 .map(SavedKeyspaces::describe)
                 .distinct()
                 .forEach(lost::add);
-        String result = !Feature.LINEAGES.isActive(cluster.activeLevel())
-                ? ". Restoring that needs feature level " + Feature.LINEAGES.level() + "."
-                : ". That does not apply to another name, such as " + name + ".";
         return lost.stream()
-                .map(state -> "Keyspace " + original + " " + state + result)
+                .map(state -> "Keyspace " + original + " " + state + ". That does not apply to another name, such as "
+                        + name + ".")
                 .toList();
     }
 

@@ -11,15 +11,14 @@ final class KeyspaceMirrorsTest {
             KeyspaceMirrors.fenceOf(KeyspaceMirror.newBuilder().setTag(1).build());
 
     @Test
-    void aFenceWithoutADateVouchesForNoTimeOnceFencesHaveDates() {
+    void aFenceWithoutADateProvesNoTimeOfOwnership() {
         KeyspaceRecord.Builder keyspace = KeyspaceRecord.newBuilder();
-        assertThat(KeyspaceMirrors.ownedUntilMillis(keyspace.build(), 7)).isEqualTo(Long.MAX_VALUE);
+        assertThat(KeyspaceMirrors.ownedUntilMillis(keyspace.build())).isEqualTo(Long.MAX_VALUE);
 
         keyspace.addAlarms(KeyspaceMirrors.alarmOf(FENCE));
-        assertThat(KeyspaceMirrors.ownedUntilMillis(keyspace.build(), 6)).isEqualTo(Long.MAX_VALUE);
-        assertThat(KeyspaceMirrors.ownedUntilMillis(keyspace.build(), 7)).isZero();
+        assertThat(KeyspaceMirrors.ownedUntilMillis(keyspace.build())).isZero();
 
         keyspace.setFencedWallMillis(10);
-        assertThat(KeyspaceMirrors.ownedUntilMillis(keyspace.build(), 7)).isEqualTo(10);
+        assertThat(KeyspaceMirrors.ownedUntilMillis(keyspace.build())).isEqualTo(10);
     }
 }

@@ -3,7 +3,6 @@ package io.ringkv.rpc.support;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.common.Feature;
 import io.ringkv.rpc.PasswordHash;
 import org.junit.jupiter.api.Test;
 
@@ -25,14 +24,9 @@ final class PasswordsTest {
     }
 
     @Test
-    void usesBcryptOnlyIfAllServersKnowItAndItCoversTheWholePassword() {
-        assertThat(Passwords.hashInKeyspace("x".repeat(72), Feature.PORTABLE_USERS.level()))
+    void usesBcryptOnlyIfItCoversTheWholePassword() {
+        assertThat(Passwords.hashInKeyspace("x".repeat(72)))
                 .matches(hash -> hash.getBcrypt() && Passwords.isBcrypt(hash.getHash()));
-        assertThat(Passwords.hashInKeyspace("x".repeat(73), Feature.PORTABLE_USERS.level())
-                        .getBcrypt())
-                .isFalse();
-        assertThat(Passwords.hashInKeyspace("x", Feature.KEYSPACE_TENANTS.level())
-                        .getBcrypt())
-                .isFalse();
+        assertThat(Passwords.hashInKeyspace("x".repeat(73)).getBcrypt()).isFalse();
     }
 }

@@ -59,7 +59,7 @@ final class ArchiveFile {
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            data = new DataFile.Writer(channel, true);
+            data = new DataFile.Writer(channel);
             add(ArchiveRecord.newBuilder()
                     .setHeader(
                             identity.toBuilder().setFileName(file.getFileName().toString())));

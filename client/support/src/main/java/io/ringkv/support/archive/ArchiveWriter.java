@@ -626,15 +626,6 @@ final class ArchiveWriter {
                         .orElse(true);
     }
 
-    /**
-     * Whether a pin is all that keeps the changes for the next process. Below feature level 7, the history stays on for
-     * an hour.
-     */
-    boolean pinsFeeds() {
-        OpenCut cut = newest;
-        return cut != null && cut.state().cut().pinsFeeds();
-    }
-
     /** Drops the unfinished files. Pins that are left keep the changes for the next process, until they lapse. */
     synchronized void close(boolean leavesPins) {
         cuts.forEach(cut -> cut.state().cut().abandon());

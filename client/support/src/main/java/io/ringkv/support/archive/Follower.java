@@ -170,7 +170,7 @@ public final class Follower {
             hasLostShard = true;
             return false;
         } finally {
-            boolean continuesLater = !options.once() || (writer.hasWrittenPoint() && writer.pinsFeeds());
+            boolean continuesLater = !options.once() || writer.hasWrittenPoint();
             // The pins of a lost history are gone, and this client could not reach all their shards.
             writer.close(hasLostShard || (continuesLater && !writer.hasDiverged()));
         }

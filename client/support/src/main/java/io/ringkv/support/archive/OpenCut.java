@@ -2,6 +2,7 @@ package io.ringkv.support.archive;
 
 import com.google.common.collect.Iterators;
 import io.ringkv.client.backup.KeySource;
+import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
@@ -11,7 +12,6 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceRecord;
-import io.ringkv.rpc.SavedKeyspace;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.SavedKeyspaces;
 import java.io.IOException;
@@ -133,7 +133,7 @@ final class OpenCut {
         ArchiveRecord.Point.Builder point = ArchiveRecord.Point.newBuilder()
                 .setTimeMillis(time.toEpochMilli())
                 .setClusterTimeMillis(state.cut().wallTimeMillis())
-                .setLevel(state.cut().map().activeLevel())
+                .setLevel(Manifest.levelOf(state.cut().map()))
                 .setChangeBytes(changeBytes);
         for (Shards.Point shard : state.cut().points()) {
             point.addPartsBuilder()
@@ -146,14 +146,11 @@ final class OpenCut {
             if (deleted.contains(KeySource.of(keyspace))) {
                 continue;
             }
-            ArchiveRecord.Part.Builder part = point.addPartsBuilder()
+            point.addPartsBuilder()
                     .setSource(KeySource.of(keyspace).toMessage())
                     .setRevision(keyspace.getRevision())
-                    .setLimits(keyspace.getLimits());
-            SavedKeyspace saved = SavedKeyspaces.of(keyspace, point.getLevel());
-            if (saved.hasLineage()) {
-                part.setSaved(saved);
-            }
+                    .setLimits(keyspace.getLimits())
+                    .setSaved(SavedKeyspaces.of(keyspace));
         }
         PinnedState.LeftOut leftOut = state.leftOut(keyspace -> deleted.contains(KeySource.of(keyspace)));
         return point.addAllDeletedKeyspaces(leftOut.keyspaces()).addAllClosedMirrors(leftOut.mirrors());

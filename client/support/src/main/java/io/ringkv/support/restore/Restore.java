@@ -16,7 +16,6 @@ import io.ringkv.client.backup.RangeScan;
 import io.ringkv.client.backup.RecordDigest;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -55,8 +54,8 @@ import java.util.function.BiFunction;
  * <p>Invariant: no shard is open unless all shards were found to hold exactly the backup. So a run that finds an open
  * shard only has to open the others, and any other run starts from the beginning, which is safe because LOAD is.
  *
- * <p>From feature level 5, the replicas build tables outside the log, and a LOAD only installs them. Otherwise, and if
- * a replica cannot do that, LOADs carry the records.
+ * <p>The replicas build tables outside the log, and a LOAD only installs them. If a replica cannot do that, LOADs carry
+ * the records.
  */
 public final class Restore {
     /**
@@ -157,7 +156,6 @@ public final class Restore {
      */
     public void loadAndVerify() {
         Manifest manifest = backup.manifest();
-        requireLevel(manifest);
         backup.leftOut().forEach(progress::note);
         backup.unknownEnd().ifPresent(progress::note);
         SavedKeyspaces.adviceOnMirrors(manifest.keyspaces().stream()
@@ -192,28 +190,13 @@ public final class Restore {
         }
     }
 
-    /** A node that restores has no exit code with which to report that a fenced keyspace or a mirror takes writes. */
-    private void requireLevel(Manifest manifest) {
-        for (Manifest.Keyspace file : manifest.keyspaces()) {
-            List<String> missing = SavedKeyspaces.missing(file.saved(), file.name(), map, file.name());
-            if (!missing.isEmpty()) {
-                throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                        .sentence(missing.get(0))
-                        .advice("Start this release on all nodes, with empty data directories")
-                        .build();
-            }
-        }
-    }
-
     private CompletableFuture<Reply> load(ShardId shard, LoadOp.Builder operation) {
         return shards.call(shard, OPERATION_TYPE_LOAD, operation.build(), timeout);
     }
 
     /** Returns whether the shards now hold exactly the backup's records. */
     private boolean installTables() {
-        for (int attempt = 1;
-                attempt <= STAGING_ATTEMPTS && Feature.STAGED_TABLES.isActive(map.activeLevel());
-                attempt++) {
+        for (int attempt = 1; attempt <= STAGING_ATTEMPTS; attempt++) {
             boolean hasBegun = false;
             try (TableStaging staging = Waits.retrying(
                     Comparators.min(timeout, REPLICA_WAIT),

@@ -2,12 +2,10 @@ package io.ringkv.support.restore;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Users;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspaceLives;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessChange;
@@ -50,7 +48,6 @@ public final class UserCopy {
         }
     }
 
-    private final Shards shards;
     private final Users cluster;
     private final KeyspaceCalls target;
     private final String keyspace;
@@ -66,7 +63,6 @@ public final class UserCopy {
      */
     public UserCopy(RingKvClient client, KeyspaceCalls target, Consumer<String> warnings, long ticket) {
         this.ticket = ticket;
-        this.shards = Shards.of(client);
         this.cluster = new Users(client, target.timeout());
         this.target = target;
         this.keyspace = target.name();
@@ -181,7 +177,6 @@ public final class UserCopy {
     }
 
     private Runnable prepare(Supplier<AccessRules> source) {
-        Feature.PORTABLE_USERS.require(shards.map().activeLevel(), "--with-users");
         AccessRules users = source.get();
         AccessRules present = cluster.read(keyspace);
         boolean hasRoot = KeyspaceRules.hasRoot(users);
@@ -204,12 +199,7 @@ public final class UserCopy {
     }
 
     private void enforceProtection() {
-        if (Feature.KEYSPACE_LIVES.isActive(shards.map().activeLevel())) {
-            Waits.result(target.requireAccessVersion(
-                    Waits.result(target.describe()).getId(),
-                    cluster.read(keyspace).getVersion()));
-        } else {
-            cluster.awaitServers();
-        }
+        Waits.result(target.requireAccessVersion(
+                Waits.result(target.describe()).getId(), cluster.read(keyspace).getVersion()));
     }
 }

@@ -8,7 +8,6 @@ import io.ringkv.client.backup.Cut;
 import io.ringkv.client.backup.DataFile;
 import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Progress;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.SortedSpool;
@@ -72,8 +71,6 @@ final class ArchiveSimulation implements FollowEvents {
     Duration keep = KEEP;
 
     Consumer<RingKvException> onFailure = failure -> assertThat(failure.code()).isEqualTo(ErrorCode.NO_LEADER);
-    /** Before this step, the cluster gets the feature level at which the writer reads feeds. */
-    int upgradeStep = -1;
 
     boolean once;
     int divergences;
@@ -131,13 +128,11 @@ final class ArchiveSimulation implements FollowEvents {
             cluster.isFlaky = true;
             for (int i = 0; i < steps; i++) {
                 advance(Duration.ofMinutes(20));
-                if (i == upgradeStep) {
-                    cluster.setLevel(Feature.FEEDS.level());
-                }
                 attempt(() -> step(losesHistory));
             }
             cluster.isFlaky = false;
-            for (int round = 0; round < 4; round++) {
+            // The first cut is no point if a base is read at a later state.
+            for (int round = 0; round < 5; round++) {
                 advance(Duration.ofSeconds(1));
                 attempt(this::cut);
                 for (int i = 0; i < 200; i++) {

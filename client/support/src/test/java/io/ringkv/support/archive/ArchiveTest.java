@@ -8,7 +8,6 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.ChangingShards;
 import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Progress;
-import io.ringkv.common.Feature;
 import io.ringkv.common.Seeds;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.RingKvException;
@@ -62,7 +61,6 @@ final class ArchiveTest {
         boolean losesHistory = seed % 2 == 0;
         ArchiveSimulation run = new ArchiveSimulation(seed, directory);
         // With feeds from the start, from the middle, or not at all.
-        run.upgradeStep = 200 * Math.floorMod(seed, 3);
         run.run(400, losesHistory);
         Set<Instant> kept = run.points.tailSet(
                 Objects.requireNonNullElse(run.points.floor(run.now.minus(ArchiveSimulation.KEEP)), Instant.MIN));
@@ -137,6 +135,7 @@ final class ArchiveTest {
                 run.writer = run.start();
             }
             run.cutAndCopy(0);
+            run.cutAndCopy(100);
             assertThat(run.cutAndCopy(100)).isTrue();
         } finally {
             run.writer.close(true);
@@ -198,9 +197,9 @@ final class ArchiveTest {
     @Test
     void withoutProofTheKeysAreCopiedAgainAndTheEarlierPointsStay() throws IOException {
         ArchiveSimulation run = new ArchiveSimulation(1, directory);
-        run.cluster.setLevel(Feature.TIMELINES.level() - 1);
+        run.cluster.hasTimelines = false;
         long revision = run.run(0, false).cluster.keyspaceRevision();
-        run.cluster.setLevel(Feature.TIMELINES.level());
+        run.cluster.hasTimelines = true;
         run.run(0, false).run(0, false);
 
         assertThat(run.gaps).singleElement().asString().contains("no proof");
@@ -270,7 +269,6 @@ final class ArchiveTest {
     @Test
     void aRestartReleasesThePinsAtWhichItHasContinued() throws IOException {
         ArchiveSimulation run = new ArchiveSimulation(1, directory);
-        run.cluster.setLevel(Feature.FEEDS.level());
         run.run(0, false).cluster.split();
         run.run(0, false).run(0, false);
 

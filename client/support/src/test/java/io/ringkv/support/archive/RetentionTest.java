@@ -59,7 +59,7 @@ final class RetentionTest {
 
         followAfter(PAST_KEEP);
 
-        assertThat(oldestPoint()).isEqualTo(12);
+        assertThat(oldestPoint()).isEqualTo(14);
     }
 
     @Test
@@ -100,7 +100,7 @@ final class RetentionTest {
         run.once = false;
         followAfter(Duration.ZERO);
 
-        assertThat(oldestPoint()).isEqualTo(8);
+        assertThat(oldestPoint()).isEqualTo(9);
     }
 
     @Test

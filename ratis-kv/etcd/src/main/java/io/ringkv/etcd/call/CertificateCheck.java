@@ -92,7 +92,7 @@ final class CertificateCheck {
             if (acceptedIds(keyspace).noneMatch(peer.keyspaceIds()::contains)) {
                 throw access.refusedCertificate("is bound to the id of another keyspace than " + scope.keyspace());
             }
-        } else if (peer.issuedMillis() > KeyspaceMirrors.ownedUntilMillis(keyspace, FeatureLevel.HIGHEST)) {
+        } else if (peer.issuedMillis() > KeyspaceMirrors.ownedUntilMillis(keyspace)) {
             throw refusalOfLater(keyspace);
         }
         if (keyspace.getState() == KeyspaceRecord.State.OPEN) {

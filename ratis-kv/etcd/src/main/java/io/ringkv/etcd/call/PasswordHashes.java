@@ -28,7 +28,7 @@ public final class PasswordHashes {
 
     /** Hashes a new password, as {@link AccessControl#hash} describes. */
     public CompletableFuture<PasswordHash> create(String keyspace, String password) {
-        return access.hash(keyspace, () -> Passwords.hashInKeyspace(password, FeatureLevel.HIGHEST));
+        return access.hash(keyspace, () -> Passwords.hashInKeyspace(password));
     }
 
     /** Notes that the password matches the stored hash. */

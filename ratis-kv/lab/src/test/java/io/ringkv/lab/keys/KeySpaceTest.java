@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.Bytes;
 import io.ringkv.client.backup.FakeShards;
-import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
@@ -33,7 +32,7 @@ final class KeySpaceTest {
     /** The workload of locks uses only its first six names, and must still see a key that a split has moved. */
     @Test
     void everySecondNameLiesInTheHalfThatASplitMoves() {
-        ShardMap map = FakeShards.mapOf(6, FeatureLevel.HIGHEST);
+        ShardMap map = FakeShards.mapOf(6);
 
         List<String> names = space.spread("r", 24, map, space::key);
 

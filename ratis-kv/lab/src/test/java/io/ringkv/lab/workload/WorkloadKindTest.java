@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.client.backup.FakeShards;
-import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ShardMap;
@@ -70,8 +69,8 @@ final class WorkloadKindTest {
     @Test
     void workloadsThatScanInTransactionsRefuseMoreShardsThanOneMayInvolve() {
         KeySpace space = new KeySpace("run");
-        ShardMap most = FakeShards.mapOf(64, FeatureLevel.HIGHEST);
-        ShardMap tooMany = FakeShards.mapOf(65, FeatureLevel.HIGHEST);
+        ShardMap most = FakeShards.mapOf(64);
+        ShardMap tooMany = FakeShards.mapOf(65);
 
         for (WorkloadKind kind : List.of(WorkloadKind.RANGES, WorkloadKind.QUEUES)) {
             assertThat(kind.create(space, most, 10, CALLERS)).isNotNull();

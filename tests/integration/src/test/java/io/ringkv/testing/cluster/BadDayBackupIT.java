@@ -186,7 +186,7 @@ final class BadDayBackupIT {
         run("backup", "create", directory);
         List<String> skipped = new ArrayList<>();
         try (RingKvClient client = cluster.newClient()) {
-            new PrefixRestore(client, WAIT, true, InstantSource.system(), (key, decision) -> {
+            new PrefixRestore(client, WAIT, true, (key, decision) -> {
                         if (decision.outcome() == PrefixRestore.Outcome.SKIPPED) {
                             skipped.add(key.toUtf8() + ": " + decision.reason());
                         } else {

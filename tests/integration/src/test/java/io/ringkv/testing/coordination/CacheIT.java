@@ -59,7 +59,6 @@ final class CacheIT {
     }
 
     private void cacheOldValue(RingKvClient client, Bytes key) {
-        EmbeddedCluster.await(TIMEOUT, () -> client.shardMap().join().activeLevel() >= 2, () -> "feature level 2");
         double before = hits();
         client.put(key, OLD, WRITE).join();
         assertThat(client.get(key, READ).join().value()).contains(OLD);

@@ -13,7 +13,6 @@ import io.ringkv.client.KeyspaceSettings;
 import io.ringkv.client.Keyspaces;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.mirror.MirrorSource;
@@ -309,9 +308,7 @@ final class FencesIT {
 
     private void addRootAndAdmin() {
         setRoot(Keyspaces.of(primary.client()), "secret");
-        User.Builder admin = User.newBuilder()
-                .addRoles("admin")
-                .setPassword(Passwords.hashInKeyspace("own", Feature.MANY_TENANTS.level()));
+        User.Builder admin = User.newBuilder().addRoles("admin").setPassword(Passwords.hashInKeyspace("own"));
         primary.client()
                 .admin()
                 .change(

@@ -11,19 +11,15 @@ import com.google.protobuf.Message;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.file.SortedSpool;
-import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.DeletionIds;
-import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceWriteOp;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.Lineages;
-import io.ringkv.rpc.support.SavedKeyspaces;
 import io.ringkv.support.archive.Archive;
 import io.ringkv.support.archive.PointChoice;
 import io.ringkv.support.restore.Restore;
@@ -285,25 +281,6 @@ final class KeyspaceStateIT {
                 .replaceAll("(?m)^(record|checksum) .*\n", "");
         Files.writeString(
                 manifest, body + "checksum " + Hashing.sha256().hashString(body, StandardCharsets.UTF_8) + "\n");
-    }
-
-    @Test
-    void belowLevel7EachPartThatCannotReturnIsNamed() {
-        ShardMap older = ShardMapMessages.fromMessage(
-                ShardMapMessages.toMessage(Shards.of(cluster.client()).map()).toBuilder()
-                        .setActiveLevel(Feature.MIRRORS.level())
-                        .build());
-
-        assertThat(Backup.check(directory.resolve("backup"), Progress.NONE).manifest().keyspaces().stream()
-                        .flatMap(
-                                file -> SavedKeyspaces.missing(file.saved(), file.name(), older, file.name()).stream()))
-                .allMatch(sentence -> sentence.endsWith("needs feature level 7."))
-                .map(sentence -> sentence.replaceFirst("(\\. Restoring| at ).*", ""))
-                .containsExactlyInAnyOrder(
-                        "Keyspace alarmed had the alarm NOSPACE",
-                        "Keyspace alarmed had the alarm CORRUPT",
-                        "Keyspace fenced was fenced",
-                        "Keyspace standby was a mirror of keyspace promoted");
     }
 
     @Test

@@ -13,15 +13,12 @@ import io.grpc.ClientInterceptors;
 import io.ringkv.cli.output.KeyspaceReport;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.backup.Backup;
-import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.mirror.SourceCopy;
 import io.ringkv.mirror.etcd.EtcdSource;
 import io.ringkv.mirror.etcd.MemberProcesses;
@@ -131,19 +128,6 @@ final class KeyspacesIT {
             assertThat(command(cluster, 1, "keyspace restore default --with-users" + restore))
                     .contains("restored only in part", "The right of role reporting is missing.")
                     .doesNotContain("User ");
-
-            List<String> missing = new ArrayList<>();
-            Backup files = Backup.check(backup, Progress.NONE);
-            ShardMap atLevel5 = ShardMapMessages.fromMessage(
-                    ShardMapMessages.toMessage(Shards.of(cluster.client()).map()).toBuilder()
-                            .setActiveLevel(5)
-                            .build());
-            new KeyspaceCopy(Shards.of(cluster.client()).keyspace("older", PortClient.WAIT), Progress.NONE)
-                    .restore(files, files.manifest().keyspaces().get(0), atLevel5, 0, () -> {}, missing::add);
-            assertThat(missing)
-                    .singleElement()
-                    .asString()
-                    .contains("0001 of keyspace older no longer belongs to default/ann");
         }
     }
 
