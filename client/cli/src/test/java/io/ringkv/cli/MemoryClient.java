@@ -203,7 +203,7 @@ public final class MemoryClient implements RingKvClient {
                     return CompletableFuture.failedFuture(failure);
                 }
                 begun = true;
-                return CompletableFuture.completedFuture(new ScanPage(entries, failure != null));
+                return CompletableFuture.completedFuture(new ScanPage(entries, failure != null, Map.of()));
             }
 
             @Override

@@ -31,11 +31,6 @@ public final class Backups {
         public Summary {
             mirrorsLeftOut = List.copyOf(mirrorsLeftOut);
         }
-
-        /** Describes a backup that lacks no mirror. */
-        public Summary(String id, Instant created, long records, long bytes, String digest) {
-            this(id, created, records, bytes, digest, List.of());
-        }
     }
 
     private Backups() {}

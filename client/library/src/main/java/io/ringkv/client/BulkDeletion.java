@@ -121,7 +121,7 @@ public final class BulkDeletion {
 
     private CompletableFuture<Long> deleteOneByOne(String obstacle) {
         offer = UndoOffer.none(obstacle);
-        WriteOptions options = new WriteOptions(keys.timeout());
+        WriteOptions options = WriteOptions.defaults().withTimeout(keys.timeout());
         return RangeOperations.deleteByScan(
                 client, keys, key -> observed(client.delete(key, options), DeleteResult::existed));
     }

@@ -77,28 +77,6 @@ public record ClientOptions(
         }
     }
 
-    /** Creates options without TLS, credentials and cache. */
-    public ClientOptions(
-            List<HostPort> endpoints,
-            int openRequestsMax,
-            long openBytesMax,
-            boolean oneShot,
-            String software,
-            MeterRegistry meterRegistry,
-            Optional<EventLoops> eventLoops) {
-        this(
-                endpoints,
-                openRequestsMax,
-                openBytesMax,
-                oneShot,
-                software,
-                meterRegistry,
-                eventLoops,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty());
-    }
-
     /** Returns a builder with the default settings. */
     public static Builder builder() {
         return new Builder();

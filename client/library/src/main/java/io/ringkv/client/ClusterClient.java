@@ -264,7 +264,7 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
                 OperationType.OPERATION_TYPE_SET_EXPIRY,
                 Operations.setExpiry(key, options.expiry().orElse(null)),
                 key,
-                new WriteOptions(options.timeout()),
+                WriteOptions.defaults().withTimeout(options.timeout()),
                 (reply, shard) -> Replies.put(reply, shard).revision() != 0);
     }
 

@@ -12,10 +12,6 @@ import java.util.Optional;
  * @param deadline the time of day at which it expires, if it counts wall-clock time
  */
 public record KeyExpiry(Optional<Duration> remaining, Optional<LeaseId> lease, Optional<Instant> deadline) {
-    /** An expiry that does not count wall-clock time. */
-    public KeyExpiry(Optional<Duration> remaining, Optional<LeaseId> lease) {
-        this(remaining, lease, Optional.empty());
-    }
 
     /** What gives a written key the same expiry; empty if there is none. A TTL that has passed becomes 1 ms. */
     public Optional<Expiry> toExpiry() {

@@ -30,38 +30,6 @@ public record KeyspaceInfo(
         int maxRate,
         String id) {
 
-    /** The constructor of release 0.6. The id is empty. */
-    public KeyspaceInfo(
-            String name,
-            String state,
-            long revision,
-            long compactedRevision,
-            long keys,
-            long leases,
-            long dataBytes,
-            long historyBytes,
-            long quotaBytes,
-            long historyLimitBytes,
-            int maxTxnOps,
-            int maxRequestBytes,
-            int maxRate) {
-        this(
-                name,
-                state,
-                revision,
-                compactedRevision,
-                keys,
-                leases,
-                dataBytes,
-                historyBytes,
-                quotaBytes,
-                historyLimitBytes,
-                maxTxnOps,
-                maxRequestBytes,
-                maxRate,
-                "");
-    }
-
     static KeyspaceInfo of(KeyspaceRecord record) {
         KeyspaceLimits limits = KeyspaceMessages.withDefaults(record.getLimits());
         return new KeyspaceInfo(

@@ -220,7 +220,9 @@ public final class Leases {
                             .map(Instant::ofEpochMilli))));
         }
         LeaseId id = LeaseId.of(entry.getLease());
-        return find(id).thenApply(lease -> Optional.of(
-                new KeyExpiry(Optional.of(lease.map(LeaseStatus::remaining).orElse(Duration.ZERO)), Optional.of(id))));
+        return find(id).thenApply(lease -> Optional.of(new KeyExpiry(
+                Optional.of(lease.map(LeaseStatus::remaining).orElse(Duration.ZERO)),
+                Optional.of(id),
+                Optional.empty())));
     }
 }

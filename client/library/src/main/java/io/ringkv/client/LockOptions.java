@@ -27,14 +27,10 @@ public record LockOptions(
         LimitChecks.checkRequestTimeoutMillis(TimeUnit.MILLISECONDS.convert(timeout));
     }
 
-    /** Options for a lock with a lease of its own. */
-    public LockOptions(Bytes value, Duration ttl, Optional<Duration> maxWait, Duration timeout) {
-        this(value, ttl, maxWait, timeout, Optional.empty());
-    }
-
     /** Returns the default options. */
     public static LockOptions defaults() {
-        return new LockOptions(Bytes.empty(), Leases.DEFAULT_TTL, Optional.empty(), Calls.DEFAULT_TIMEOUT);
+        return new LockOptions(
+                Bytes.empty(), Leases.DEFAULT_TTL, Optional.empty(), Calls.DEFAULT_TIMEOUT, Optional.empty());
     }
 
     /** Returns a copy with the given value. */

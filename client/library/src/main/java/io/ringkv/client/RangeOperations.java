@@ -94,7 +94,7 @@ final class RangeOperations {
     }
 
     static CompletableFuture<Long> deleteByScan(RingKvClient client, ScanRequest request) {
-        WriteOptions options = new WriteOptions(request.timeout());
+        WriteOptions options = WriteOptions.defaults().withTimeout(request.timeout());
         return deleteByScan(client, request, key -> client.delete(key, options));
     }
 

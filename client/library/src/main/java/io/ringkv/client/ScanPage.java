@@ -17,9 +17,4 @@ public record ScanPage(List<KeyValue> entries, boolean more, Map<Bytes, KeyExpir
         entries = List.copyOf(entries);
         expiries = Map.copyOf(expiries);
     }
-
-    /** A page whose keys do not expire. */
-    public ScanPage(List<KeyValue> entries, boolean more) {
-        this(entries, more, Map.of());
-    }
 }

@@ -45,7 +45,8 @@ public record ScanRequest(
             false,
             Limits.MAX_SCAN_PAGE_ENTRIES,
             Consistency.LINEARIZABLE,
-            Duration.ofMillis(Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS));
+            Duration.ofMillis(Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS),
+            false);
 
     /**
      * Checks the bounds.
@@ -61,19 +62,6 @@ public record ScanRequest(
         LimitChecks.checkScanPageEntries(pageEntries);
         LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
         checkArgument(limit >= 0, "scan limit: %s (expected: 0 or more)", limit);
-    }
-
-    /** A request in ascending order. */
-    public ScanRequest(
-            Bytes start,
-            Bytes end,
-            Bytes prefix,
-            long limit,
-            boolean keysOnly,
-            int pageEntries,
-            Consistency consistency,
-            Duration timeout) {
-        this(start, end, prefix, limit, keysOnly, pageEntries, consistency, timeout, false);
     }
 
     /** The keys that satisfy all three bounds. */
@@ -122,7 +110,8 @@ public record ScanRequest(
 
     /** Returns a request for the keys that start with the prefix. */
     public static ScanRequest prefix(Bytes prefix) {
-        return new ScanRequest(ALL.start, ALL.end, prefix, 0, false, ALL.pageEntries, ALL.consistency, ALL.timeout);
+        return new ScanRequest(
+                ALL.start, ALL.end, prefix, 0, false, ALL.pageEntries, ALL.consistency, ALL.timeout, false);
     }
 
     /** See {@link #prefix(Bytes)}. */
@@ -140,7 +129,7 @@ public record ScanRequest(
      * ignored.
      */
     public static ScanRequest range(Bytes start, Bytes end) {
-        return new ScanRequest(start, end, ALL.prefix, 0, false, ALL.pageEntries, ALL.consistency, ALL.timeout);
+        return new ScanRequest(start, end, ALL.prefix, 0, false, ALL.pageEntries, ALL.consistency, ALL.timeout, false);
     }
 
     /** See {@link #range(Bytes, Bytes)}. */

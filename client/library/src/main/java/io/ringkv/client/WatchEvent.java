@@ -26,12 +26,7 @@ public sealed interface WatchEvent {
      * @param entry the key after the change
      * @param previous the key before it, if it existed and the watch {@linkplain WatchRequest#withPrevious asks for it}
      */
-    record Put(KeyValue entry, Optional<KeyValue> previous) implements WatchEvent {
-        /** A change without the previous entry. */
-        public Put(KeyValue entry) {
-            this(entry, Optional.empty());
-        }
-    }
+    record Put(KeyValue entry, Optional<KeyValue> previous) implements WatchEvent {}
 
     /**
      * A key was deleted.
@@ -41,12 +36,7 @@ public sealed interface WatchEvent {
      * @param expired whether its TTL had passed or its lease had ended
      * @param previous the key before it, if the watch {@linkplain WatchRequest#withPrevious asks for it}
      */
-    record Delete(Bytes key, long revision, boolean expired, Optional<KeyValue> previous) implements WatchEvent {
-        /** A deletion without the previous entry. */
-        public Delete(Bytes key, long revision, boolean expired) {
-            this(key, revision, expired, Optional.empty());
-        }
-    }
+    record Delete(Bytes key, long revision, boolean expired, Optional<KeyValue> previous) implements WatchEvent {}
 
     /**
      * Changes have been missed, because a shard no longer has them. This is the watch's last event: list the keys

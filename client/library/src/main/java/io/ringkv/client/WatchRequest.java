@@ -33,18 +33,13 @@ public record WatchRequest(
         Objects.requireNonNull(cursor, "cursor");
     }
 
-    /** A request without previous entries. */
-    public WatchRequest(Bytes key, boolean isPrefix, boolean listing, Optional<WatchCursor> cursor, Duration timeout) {
-        this(key, isPrefix, listing, cursor, timeout, false);
-    }
-
     KeyFilter filter() {
         return new KeyFilter(Operations.view(key), isPrefix);
     }
 
     /** Watches one key. */
     public static WatchRequest key(Bytes key) {
-        return new WatchRequest(key, false, false, Optional.empty(), Calls.DEFAULT_TIMEOUT);
+        return new WatchRequest(key, false, false, Optional.empty(), Calls.DEFAULT_TIMEOUT, false);
     }
 
     /** See {@link #key(Bytes)}. */
@@ -54,7 +49,7 @@ public record WatchRequest(
 
     /** Watches all keys that start with the prefix. */
     public static WatchRequest prefix(Bytes prefix) {
-        return new WatchRequest(prefix, true, false, Optional.empty(), Calls.DEFAULT_TIMEOUT);
+        return new WatchRequest(prefix, true, false, Optional.empty(), Calls.DEFAULT_TIMEOUT, false);
     }
 
     /** See {@link #prefix(Bytes)}. */

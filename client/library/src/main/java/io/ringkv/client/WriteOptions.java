@@ -19,24 +19,14 @@ import java.util.Optional;
  */
 public record WriteOptions(Duration timeout, Optional<Bytes> idempotencyKey, Optional<Expiry> expiry) {
 
-    private static final WriteOptions DEFAULTS =
-            new WriteOptions(Duration.ofMillis(Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS));
+    private static final WriteOptions DEFAULTS = new WriteOptions(
+            Duration.ofMillis(Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS), Optional.empty(), Optional.empty());
 
     /** @throws io.ringkv.common.error.RingKvException TIMEOUT_INVALID */
     public WriteOptions {
         LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
         Objects.requireNonNull(idempotencyKey, "idempotencyKey");
         Objects.requireNonNull(expiry, "expiry");
-    }
-
-    /** Creates options without an expiry. */
-    public WriteOptions(Duration timeout, Optional<Bytes> idempotencyKey) {
-        this(timeout, idempotencyKey, Optional.empty());
-    }
-
-    /** Creates options without an idempotency key. */
-    public WriteOptions(Duration timeout) {
-        this(timeout, Optional.empty());
     }
 
     /** Returns the default options. */

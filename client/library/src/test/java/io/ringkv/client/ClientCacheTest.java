@@ -78,7 +78,7 @@ final class ClientCacheTest {
     }
 
     private static WatchEvent change(long revision) {
-        return new WatchEvent.Put(new KeyValue(KEY, Bytes.empty(), 1, revision, 1));
+        return new WatchEvent.Put(new KeyValue(KEY, Bytes.empty(), 1, revision, 1), Optional.empty());
     }
 
     private void watchAndRead() {
@@ -171,7 +171,7 @@ final class ClientCacheTest {
         deliver(true, change(5));
         assertThat(get(STALE).value()).isEqualTo("a");
 
-        deliver(true, new WatchEvent.Delete(KEY, 6, true));
+        deliver(true, new WatchEvent.Delete(KEY, 6, true, Optional.empty()));
         assertThat(get(STALE).sentRevision).isZero();
     }
 

@@ -331,7 +331,7 @@ final class GroupPlanner {
     private void checkRing() {
         List<ShardRecord> records =
                 shards.values().stream().map(ManagedShard::record).toList();
-        if (!new ShardMap(survey.cluster(), 0, 0, records, List.of(), List.of()).isComplete()) {
+        if (!new ShardMap(survey.cluster(), 0, 0, records, List.of(), List.of(), FeatureLevel.LOWEST).isComplete()) {
             blockers.add("The " + records.size() + " shards that the servers know do not cover the ring. Add the"
                     + " other servers to --endpoints. A cluster whose shards were never placed holds no data:"
                     + " bootstrap a new one with empty data directories.");

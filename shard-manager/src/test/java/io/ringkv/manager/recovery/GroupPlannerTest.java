@@ -335,7 +335,8 @@ final class GroupPlannerTest {
                 IntStream.rangeClosed(1, SERVERS)
                         .mapToObj(GroupPlannerTest::server)
                         .toList(),
-                List.of(manager(1), manager(2), manager(3)));
+                List.of(manager(1), manager(2), manager(3)),
+                FeatureLevel.LOWEST);
     }
 
     private static ShardRecord record(GroupPlan plan) {

@@ -17,6 +17,7 @@ import io.ringkv.rpc.ScanResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
@@ -116,7 +117,8 @@ final class ScanIT {
                     request.keysOnly(),
                     request.pageEntries(),
                     request.consistency(),
-                    request.timeout());
+                    request.timeout(),
+                    false);
 
             List<KeyValue> scanned = blocking.scan(bounded).stream().toList();
 
@@ -156,7 +158,7 @@ final class ScanIT {
         } while (page.more());
 
         assertThat(keys).containsExactlyElementsOf(expected.keySet());
-        assertThat(cursor.nextPage().join()).isEqualTo(new ScanPage(List.of(), false));
+        assertThat(cursor.nextPage().join()).isEqualTo(new ScanPage(List.of(), false, Map.of()));
     }
 
     @Test

@@ -332,7 +332,7 @@ public final class PrefixRestore {
     private CompletableFuture<Boolean> write(Bytes key, @Nullable Entry present, @Nullable Entry saved) {
         Expectation seen = present == null ? Expectation.absent() : Expectation.revision(present.getModRevision());
         if (saved == null) {
-            return client.compareAndDelete(key, seen, new WriteOptions(timeout))
+            return client.compareAndDelete(key, seen, WriteOptions.defaults().withTimeout(timeout))
                     .thenApply(CompareAndSetResult::applied);
         }
         Bytes value = Bytes.wrap(saved.getValue().toByteArray());

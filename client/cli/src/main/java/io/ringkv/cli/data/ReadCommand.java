@@ -59,7 +59,8 @@ abstract class ReadCommand extends ClientCommand {
                 false,
                 Limits.MAX_SCAN_PAGE_ENTRIES,
                 consistency,
-                timeout());
+                timeout(),
+                false);
     }
 
     final ByteArguments arguments() {

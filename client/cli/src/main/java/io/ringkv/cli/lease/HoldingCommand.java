@@ -68,7 +68,7 @@ abstract class HoldingCommand extends ClientCommand {
      */
     final int hold(RingKvClient client, Bytes name, Bytes value, Duration stopTime, Console console, Work work)
             throws ExecutionException {
-        LockOptions options = new LockOptions(value, ttl, Optional.ofNullable(maxWait), timeout());
+        LockOptions options = new LockOptions(value, ttl, Optional.ofNullable(maxWait), timeout(), Optional.empty());
         try (ShutdownGuard guard = new ShutdownGuard(stopTime)) {
             CompletableFuture<DistributedLock> acquired = client.lock(name, options);
             int exitCode;

@@ -185,7 +185,7 @@ final class TransactionClient implements RingKvClient, OpenTransaction {
         return new ScanCursor() {
             @Override
             public CompletableFuture<ScanPage> nextPage() {
-                return async.scan(request).thenApply(entries -> new ScanPage(entries, false));
+                return async.scan(request).thenApply(entries -> new ScanPage(entries, false, Map.of()));
             }
 
             @Override

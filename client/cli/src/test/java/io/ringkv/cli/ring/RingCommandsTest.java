@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.cli.CommandRun;
 import io.ringkv.cli.MemoryClient;
 import io.ringkv.cli.status.RingAt;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
@@ -139,6 +140,6 @@ final class RingCommandsTest {
                     "",
                     i == 1 ? stateOfFirst : ServerState.ACTIVE));
         }
-        return new ShardMap(MemoryClient.CLUSTER, epoch, factor, shards, servers, List.of());
+        return new ShardMap(MemoryClient.CLUSTER, epoch, factor, shards, servers, List.of(), FeatureLevel.HIGHEST);
     }
 }

@@ -44,7 +44,7 @@ final class PrintableTest {
     }
 
     private static WatchEvent change(String key, long revision) {
-        return new WatchEvent.Delete(Bytes.utf8(key), revision, false);
+        return new WatchEvent.Delete(Bytes.utf8(key), revision, false, Optional.empty());
     }
 
     private static WatchCursor cursor(long ofA, long ofB) {

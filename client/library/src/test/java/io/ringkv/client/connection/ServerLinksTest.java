@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ManagedChannel;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.client.fake.ManualLoop;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClientId;
@@ -219,7 +220,7 @@ final class ServerLinksTest {
         List<ServerRecord> servers = List.of(
                 new ServerRecord(SERVER, "s1", "h:1", "h:2", "h:3", "", "", ServerState.ACTIVE),
                 new ServerRecord(new ServerId(2), "s2", "i:1", "i:2", "i:3", "", "", ServerState.ACTIVE));
-        links.learn(new ShardMap(CLUSTER, 1, 3, List.of(), servers, List.of()));
+        links.learn(new ShardMap(CLUSTER, 1, 3, List.of(), servers, List.of(), FeatureLevel.HIGHEST));
         return links;
     }
 

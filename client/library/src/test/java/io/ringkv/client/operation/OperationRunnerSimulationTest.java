@@ -10,6 +10,7 @@ import io.ringkv.client.fake.ManualLoop;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.route.ShardRouter;
 import io.ringkv.client.session.Sessions;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -84,7 +85,8 @@ final class OperationRunnerSimulationTest {
             this.shard = new FakeShard(record);
             this.network = new SimulatedNetwork(loop, random, shard, servers, trouble);
             ShardRouter router = new ShardRouter();
-            router.learn(new ShardMap(new ClusterId(new UUID(2, 2)), 1, 3, List.of(record), List.of(), List.of()));
+            router.learn(new ShardMap(
+                    new ClusterId(new UUID(2, 2)), 1, 3, List.of(record), List.of(), List.of(), FeatureLevel.HIGHEST));
             this.runner = new OperationRunner(
                     new RunnerSettings(
                             openRequestsMax, 1 << 30, 600_000, () -> Instant.EPOCH, new SimpleMeterRegistry()),

@@ -9,6 +9,7 @@ import io.ringkv.client.fake.ManualLoop;
 import io.ringkv.client.route.MapRefresher;
 import io.ringkv.client.route.ShardRouter;
 import io.ringkv.client.session.Sessions;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClientId;
@@ -87,7 +88,8 @@ final class ScriptedServers implements Transport {
 
     /** Begins operations with a client that knows the shard as the record has it, and nothing else. */
     OperationRunner begin(ShardRecord known, PendingOperation... operations) {
-        router.learn(new ShardMap(new ClusterId(new UUID(2, 2)), 1, 3, List.of(known), List.of(), List.of()));
+        router.learn(new ShardMap(
+                new ClusterId(new UUID(2, 2)), 1, 3, List.of(known), List.of(), List.of(), FeatureLevel.HIGHEST));
         OperationRunner runner = new OperationRunner(
                 new RunnerSettings(
                         operations.length, 16 << 20, SESSION_IDLE_MILLIS, () -> timeOfDay, new SimpleMeterRegistry()),

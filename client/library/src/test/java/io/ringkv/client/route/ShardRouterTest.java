@@ -3,6 +3,7 @@ package io.ringkv.client.route;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.SessionToken.ShardLife;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
@@ -37,6 +38,7 @@ class ShardRouterTest {
     }
 
     private static ShardMap map(long epoch, List<ShardRecord> shards) {
-        return new ShardMap(new ClusterId(new UUID(1, 1)), epoch, 3, shards, List.of(), List.of());
+        return new ShardMap(
+                new ClusterId(new UUID(1, 1)), epoch, 3, shards, List.of(), List.of(), FeatureLevel.HIGHEST);
     }
 }

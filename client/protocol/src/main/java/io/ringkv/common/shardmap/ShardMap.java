@@ -47,19 +47,9 @@ public final class ShardMap {
      *
      * @param ringEpoch number of the published map, 0 or more
      * @param replicationFactor how many replicas a shard should have, 0 if not yet decided
+     * @param activeLevel the feature level that all shards have reached
      * @throws IllegalArgumentException if a number is negative or an identity occurs twice
      */
-    public ShardMap(
-            ClusterId cluster,
-            long ringEpoch,
-            int replicationFactor,
-            Collection<ShardRecord> shards,
-            Collection<ServerRecord> servers,
-            Collection<ManagerRecord> managers) {
-        this(cluster, ringEpoch, replicationFactor, shards, servers, managers, FeatureLevel.LOWEST);
-    }
-
-    /** The same, with the feature level that all shards have reached. */
     public ShardMap(
             ClusterId cluster,
             long ringEpoch,
@@ -100,7 +90,7 @@ public final class ShardMap {
 
     /** Returns a map without shards, servers or managers. */
     public static ShardMap empty(ClusterId cluster) {
-        return new ShardMap(cluster, 0, 0, List.of(), List.of(), List.of());
+        return new ShardMap(cluster, 0, 0, List.of(), List.of(), List.of(), FeatureLevel.LOWEST);
     }
 
     /** The cluster it describes. */

@@ -1,6 +1,5 @@
 package io.ringkv.common.shardmap;
 
-import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
@@ -41,32 +40,6 @@ public record ShardMapDiff(
         List<ManagerRecord> changedManagers,
         List<ManagerId> removedManagers,
         int activeLevel) {
-
-    /** A change to a map at feature level 1. */
-    public ShardMapDiff(
-            ClusterId cluster,
-            long fromRingEpoch,
-            long toRingEpoch,
-            int replicationFactor,
-            List<ShardRecord> changedShards,
-            List<ShardId> removedShards,
-            List<ServerRecord> changedServers,
-            List<ServerId> removedServers,
-            List<ManagerRecord> changedManagers,
-            List<ManagerId> removedManagers) {
-        this(
-                cluster,
-                fromRingEpoch,
-                toRingEpoch,
-                replicationFactor,
-                changedShards,
-                removedShards,
-                changedServers,
-                removedServers,
-                changedManagers,
-                removedManagers,
-                FeatureLevel.LOWEST);
-    }
 
     /** @throws IllegalArgumentException if an epoch is negative or would fall */
     public ShardMapDiff {

@@ -3,6 +3,7 @@ package io.ringkv.common.shardmap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import java.util.List;
 import java.util.Random;
@@ -69,7 +70,13 @@ class ShardMapDiffTest {
                 null);
         ShardMap merged = older.merge(after);
         ShardMap newer = new ShardMap(
-                older.cluster(), 2, 3, merged.shards(), older.servers().subList(0, 2), older.managers());
+                older.cluster(),
+                2,
+                3,
+                merged.shards(),
+                older.servers().subList(0, 2),
+                older.managers(),
+                FeatureLevel.LOWEST);
 
         ShardMapDiff diff = ShardMapDiff.diff(older, newer);
 
@@ -87,8 +94,14 @@ class ShardMapDiffTest {
         ShardRecord known = older.shards().get(0);
         ShardRecord changed = atReplicaEpoch(known, 2);
         ShardRecord ahead = atReplicaEpoch(known, 3);
-        ShardMap newer =
-                new ShardMap(older.cluster(), 2, 3, older.merge(changed).shards(), older.servers(), older.managers());
+        ShardMap newer = new ShardMap(
+                older.cluster(),
+                2,
+                3,
+                older.merge(changed).shards(),
+                older.servers(),
+                older.managers(),
+                FeatureLevel.LOWEST);
 
         ShardMap applied = ShardMapDiff.diff(older, newer).apply(older.merge(ahead));
 

@@ -1,5 +1,6 @@
 package io.ringkv.common.shardmap;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
@@ -29,7 +30,14 @@ public final class ShardMapHistory {
         for (Ring.Arc arc : Ring.equalArcs(shards).arcs()) {
             records.add(new ShardRecord(arc.shard(), group(), 1, arc.range(), 1, 1, replicas(), null));
         }
-        maps.add(new ShardMap(CLUSTER, 1, 3, records, List.of(server(1), server(2), server(3)), List.of(manager(1))));
+        maps.add(new ShardMap(
+                CLUSTER,
+                1,
+                3,
+                records,
+                List.of(server(1), server(2), server(3)),
+                List.of(manager(1)),
+                FeatureLevel.LOWEST));
         for (int i = 0; i < changes; i++) {
             maps.add(change(maps.get(maps.size() - 1)));
         }

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
@@ -148,7 +149,13 @@ class ShardMapTest {
         ShardRecord ahead = shard(1, TokenRange.fullCircle(), 7);
         ShardMap copy = published.merge(ahead);
         ShardMap next = new ShardMap(
-                ShardMapHistory.CLUSTER, 9, 3, published.shards(), List.of(ShardMapHistory.server(1)), List.of());
+                ShardMapHistory.CLUSTER,
+                9,
+                3,
+                published.shards(),
+                List.of(ShardMapHistory.server(1)),
+                List.of(),
+                FeatureLevel.LOWEST);
 
         assertThat(copy.shard(ahead.id())).isEqualTo(ahead);
         assertThat(copy.ringEpoch()).isEqualTo(published.ringEpoch());
@@ -172,7 +179,8 @@ class ShardMapTest {
                 2,
                 parent.replicas(),
                 null);
-        ShardMap next = new ShardMap(ShardMapHistory.CLUSTER, 9, 3, List.of(parent), List.of(), List.of());
+        ShardMap next =
+                new ShardMap(ShardMapHistory.CLUSTER, 9, 3, List.of(parent), List.of(), List.of(), FeatureLevel.LOWEST);
 
         assertThat(map(List.of(parent)).merge(child).merge(next).shardFor(new Token(7)))
                 .isEqualTo(child);
@@ -225,7 +233,8 @@ class ShardMapTest {
         ShardMap foreign = ShardMap.empty(new ClusterId(new UUID(9, 9)));
 
         assertThatThrownBy(() -> map(List.of(shard, shard))).hasMessage("shard: 1 twice (expected: once)");
-        assertThatThrownBy(() -> new ShardMap(ShardMapHistory.CLUSTER, -1, 3, List.of(), List.of(), List.of()))
+        assertThatThrownBy(() -> new ShardMap(
+                        ShardMapHistory.CLUSTER, -1, 3, List.of(), List.of(), List.of(), FeatureLevel.LOWEST))
                 .hasMessageContaining("ringEpoch");
         assertThatThrownBy(() -> map(List.of()).merge(foreign))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -260,6 +269,6 @@ class ShardMapTest {
     }
 
     private static ShardMap map(List<ShardRecord> shards) {
-        return new ShardMap(ShardMapHistory.CLUSTER, 5, 3, shards, List.of(), List.of());
+        return new ShardMap(ShardMapHistory.CLUSTER, 5, 3, shards, List.of(), List.of(), FeatureLevel.LOWEST);
     }
 }

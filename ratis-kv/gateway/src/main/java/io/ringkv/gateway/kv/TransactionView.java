@@ -37,7 +37,7 @@ public final class TransactionView {
     /** Charged for the objects of a scanned key. */
     private static final int ENTRY_BYTES = 128;
 
-    private static final KeyExpiry NEVER = new KeyExpiry(Optional.empty(), Optional.empty());
+    private static final KeyExpiry NEVER = new KeyExpiry(Optional.empty(), Optional.empty(), Optional.empty());
 
     /** What the client buffers for a scan, with values and without. */
     static final int SCAN_BYTES = 8 << 20;

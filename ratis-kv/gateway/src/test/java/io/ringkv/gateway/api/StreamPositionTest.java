@@ -14,6 +14,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -56,8 +57,8 @@ class StreamPositionTest {
             long current = revision;
             IntStream.range(0, 10)
                     .filter(key -> random.nextBoolean())
-                    .forEach(key -> log.add(
-                            new WatchEvent.Delete(Bytes.utf8((key % 2 == 0 ? "{tag}" : "") + key), current, false)));
+                    .forEach(key -> log.add(new WatchEvent.Delete(
+                            Bytes.utf8((key % 2 == 0 ? "{tag}" : "") + key), current, false, Optional.empty())));
         }
     }
 

@@ -27,7 +27,7 @@ final class WrongWatches {
             public CompletableFuture<Watch> watch(WatchRequest request) {
                 boolean lists = request.listing() && request.cursor().isEmpty();
                 return client.watch(new WatchRequest(
-                        request.key(), request.isPrefix(), lists, Optional.empty(), request.timeout()));
+                        request.key(), request.isPrefix(), lists, Optional.empty(), request.timeout(), false));
             }
         };
     }

@@ -267,7 +267,7 @@ final class RangesWorkload implements Workload {
                                 access.reader(),
                                 client -> client.transact(
                                         transaction -> perform(step, transaction, access),
-                                        new WriteOptions(patience(access)))));
+                                        WriteOptions.defaults().withTimeout(patience(access)))));
             });
         }
 

@@ -8,6 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.stub.StreamObserver;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -137,7 +138,7 @@ final class FakeManager implements AutoCloseable {
         for (FakeManager manager : managers) {
             records.add(manager.record());
         }
-        return new ShardMap(cluster, ringEpoch, 3, List.of(), List.of(), records);
+        return new ShardMap(cluster, ringEpoch, 3, List.of(), List.of(), records, FeatureLevel.LOWEST);
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.ringkv.server.agent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.Await;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ManagerRecord;
@@ -198,7 +199,7 @@ class ManagerAgentTest extends AgentWithManagers {
                 new ManagerRecord(manager.record().id(), "m1", "127.0.0.1:7", manager.address(), "127.0.0.1:1");
         manager.refuse(ErrorCode.UNAVAILABLE);
         agent(CLUSTER).start();
-        maps.publish(new ShardMap(CLUSTER, 1, 3, List.of(), List.of(), List.of(own)));
+        maps.publish(new ShardMap(CLUSTER, 1, 3, List.of(), List.of(), List.of(own), FeatureLevel.LOWEST));
 
         Await.until("calls at the longest backoff", () -> manager.registrations.size() > 12);
         manager.refuse(null);

@@ -2,6 +2,7 @@ package io.ringkv.server.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
@@ -21,7 +22,8 @@ class ShardMapFileTest {
         Path file = directory.resolve("shardmap");
         ShardMapFile stored = new ShardMapFile(file);
         ManagerRecord manager = new ManagerRecord(new ManagerId(1), "m1", "h:1", "h:2", "h:3");
-        stored.write(new ShardMap(new ClusterId(new UUID(1, 1)), 9, 3, List.of(), List.of(), List.of(manager)));
+        stored.write(new ShardMap(
+                new ClusterId(new UUID(1, 1)), 9, 3, List.of(), List.of(), List.of(manager), FeatureLevel.LOWEST));
         byte[] bytes = Files.readAllBytes(file);
         assertThat(stored.read()).isPresent();
 

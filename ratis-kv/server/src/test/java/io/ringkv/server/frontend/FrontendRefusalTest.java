@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
@@ -353,7 +354,13 @@ class FrontendRefusalTest {
         TokenRange low = new TokenRange(Token.MAX, middle);
         TokenRange high = new TokenRange(middle, Token.MAX);
         return new ShardMap(
-                FrontendHarness.CLUSTER, 4, 1, List.of(record(1, low), record(2, high)), List.of(), List.of());
+                FrontendHarness.CLUSTER,
+                4,
+                1,
+                List.of(record(1, low), record(2, high)),
+                List.of(),
+                List.of(),
+                FeatureLevel.LOWEST);
     }
 
     private ShardRecord record(int shard, TokenRange range) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.ringkv.common.Await;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
@@ -85,7 +86,8 @@ class FrontendStreamTest {
     void tellsOfANewerShardMap() {
         TestStream stream = frontend.stream();
 
-        frontend.shardMap.set(new ShardMap(FrontendHarness.CLUSTER, 12, 1, List.of(), List.of(), List.of()));
+        frontend.shardMap.set(
+                new ShardMap(FrontendHarness.CLUSTER, 12, 1, List.of(), List.of(), List.of(), FeatureLevel.LOWEST));
         frontend.service.ringEpochChanged();
 
         stream.awaitRingEpoch(12);

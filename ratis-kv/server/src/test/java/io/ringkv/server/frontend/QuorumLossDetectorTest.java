@@ -2,6 +2,7 @@ package io.ringkv.server.frontend;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.ring.TokenRange;
@@ -109,6 +110,6 @@ final class QuorumLossDetectorTest {
                 .toList();
         ShardRecord record = new ShardRecord(
                 replica.shard(), replica.group(), 1, TokenRange.fullCircle(), rangeEpoch, 1, replicas, null);
-        return new ShardMap(FrontendHarness.CLUSTER, 4, 3, List.of(record), servers, List.of());
+        return new ShardMap(FrontendHarness.CLUSTER, 4, 3, List.of(record), servers, List.of(), FeatureLevel.LOWEST);
     }
 }

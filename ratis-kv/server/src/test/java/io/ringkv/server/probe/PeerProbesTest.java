@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.netty.channel.DefaultEventLoop;
 import io.ringkv.common.Await;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -157,7 +158,7 @@ class PeerProbesTest {
             servers.add(server(number, ServerState.ACTIVE));
         }
         servers.add(server(7, ServerState.REMOVED));
-        return new ShardMap(new ClusterId(new UUID(1, 1)), 1, 3, List.of(), servers, List.of());
+        return new ShardMap(new ClusterId(new UUID(1, 1)), 1, 3, List.of(), servers, List.of(), FeatureLevel.LOWEST);
     }
 
     private static ServerRecord server(int number, ServerState state) {

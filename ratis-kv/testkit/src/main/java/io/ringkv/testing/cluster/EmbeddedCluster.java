@@ -384,17 +384,6 @@ public final class EmbeddedCluster implements AutoCloseable {
         awaitReady(READY_TIMEOUT);
     }
 
-    /**
-     * The former name of {@link #restoreAll}.
-     *
-     * @deprecated use {@link #restoreAll}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // the test kit does not depend on Error Prone's annotations
-    public void mend() {
-        restoreAll();
-    }
-
     private Stream<String> initialManagers() {
         return names("m", options.nodes() ? 0 : options.managers());
     }

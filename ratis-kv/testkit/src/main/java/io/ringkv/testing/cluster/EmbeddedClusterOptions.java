@@ -50,84 +50,10 @@ public record EmbeddedClusterOptions(
         }
     }
 
-    /** Creates options for separate servers and managers. */
-    public EmbeddedClusterOptions(
-            int servers,
-            int managers,
-            int shards,
-            int replicationFactor,
-            @Nullable Path directory,
-            Duration downAfter,
-            int electionTimeoutMinMillis,
-            int electionTimeoutMaxMillis,
-            Map<String, String> serverSettings,
-            boolean tls,
-            boolean autoSplit) {
-        this(
-                servers,
-                managers,
-                shards,
-                replicationFactor,
-                directory,
-                downAfter,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                serverSettings,
-                tls,
-                autoSplit,
-                false);
-    }
-
-    /** Creates options without TLS and automatic splitting. */
-    public EmbeddedClusterOptions(
-            int servers,
-            int managers,
-            int shards,
-            int replicationFactor,
-            @Nullable Path directory,
-            Duration downAfter,
-            int electionTimeoutMinMillis,
-            int electionTimeoutMaxMillis,
-            Map<String, String> serverSettings) {
-        this(
-                servers,
-                managers,
-                shards,
-                replicationFactor,
-                directory,
-                downAfter,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                serverSettings,
-                false,
-                false);
-    }
-
-    /** Creates options without additional server settings. */
-    public EmbeddedClusterOptions(
-            int servers,
-            int managers,
-            int shards,
-            int replicationFactor,
-            @Nullable Path directory,
-            Duration downAfter,
-            int electionTimeoutMinMillis,
-            int electionTimeoutMaxMillis) {
-        this(
-                servers,
-                managers,
-                shards,
-                replicationFactor,
-                directory,
-                downAfter,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                Map.of());
-    }
-
     /** Returns options for three managers and the given number of servers, with defaults for everything else. */
     public static EmbeddedClusterOptions ofServers(int servers) {
-        return new EmbeddedClusterOptions(servers, 3, 0, 0, null, Duration.ofSeconds(10), 300, 600, Map.of());
+        return new EmbeddedClusterOptions(
+                servers, 3, 0, 0, null, Duration.ofSeconds(10), 300, 600, Map.of(), false, false, false);
     }
 
     /**

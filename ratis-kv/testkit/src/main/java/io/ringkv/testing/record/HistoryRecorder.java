@@ -105,17 +105,6 @@ public final class HistoryRecorder {
         failUnlessOk(result);
     }
 
-    /**
-     * The former name of {@link #assertNewOperationsLinearizable}.
-     *
-     * @deprecated use {@link #assertNewOperationsLinearizable}
-     */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester") // the test kit does not depend on Error Prone's annotations
-    public void assertNewsLinearizable() {
-        assertNewOperationsLinearizable();
-    }
-
     private synchronized History takeUnchecked() {
         if (!hasBegun) {
             // Operations of earlier tests that completed since then are checked with the next test that records.

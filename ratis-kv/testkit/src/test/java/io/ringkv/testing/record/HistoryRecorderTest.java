@@ -153,16 +153,6 @@ final class HistoryRecorderTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation")
-    void theFormerNameChecksTheSameOperations() {
-        willAnswer(found("never written"));
-        blocking.get(KEY);
-
-        assertThatThrownBy(recorder::assertNewsLinearizable).hasMessageContaining("read a -> ok never written");
-        assertThatCode(recorder::assertNewOperationsLinearizable).doesNotThrowAnyException();
-    }
-
-    @Test
     void doesNotBlameATestForAKeyThatABatchHasChanged() {
         willAnswer(written());
         willAnswer(new BatchResult(SHARD, true, 2, Optional.empty(), OptionalInt.empty()));

@@ -2,6 +2,7 @@ package io.ringkv.manager.state.command;
 
 import com.google.common.collect.Lists;
 import io.ringkv.common.Feature;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
@@ -113,7 +114,8 @@ public record PlaceShards(List<ManagedShard> shards) implements ClusterCommand {
 
     private boolean coversRing(BootstrapRecord bootstrapRecord) {
         List<ShardRecord> records = shards.stream().map(ManagedShard::record).toList();
-        return new ShardMap(bootstrapRecord.cluster(), 0, 0, records, List.of(), List.of()).isComplete();
+        return new ShardMap(bootstrapRecord.cluster(), 0, 0, records, List.of(), List.of(), FeatureLevel.LOWEST)
+                .isComplete();
     }
 
     private static <T> int distinct(List<T> values) {

@@ -3,6 +3,7 @@ package io.ringkv.client.fake;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
@@ -62,7 +63,8 @@ public final class FakeCluster implements AutoCloseable {
                 servers.size(),
                 shards.values().stream().map(FakeShard::record).toList(),
                 servers.stream().map(FakeCluster::recordOf).toList(),
-                List.of()));
+                List.of(),
+                FeatureLevel.LOWEST));
     }
 
     /** Publishes a ring without shards, as it is before enough servers have joined. */
@@ -73,7 +75,8 @@ public final class FakeCluster implements AutoCloseable {
                 servers.size(),
                 List.of(),
                 servers.stream().map(FakeCluster::recordOf).toList(),
-                List.of()));
+                List.of(),
+                FeatureLevel.LOWEST));
     }
 
     /** Number of changes that its servers were asked for. */

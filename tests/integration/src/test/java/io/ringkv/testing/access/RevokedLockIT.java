@@ -34,7 +34,8 @@ class RevokedLockIT {
                     .put(
                             "foreign",
                             "v",
-                            new WriteOptions(Await.DEADLINE)
+                            WriteOptions.defaults()
+                                    .withTimeout(Await.DEADLINE)
                                     .withLease(kept.lease().id()))
                     .join();
 

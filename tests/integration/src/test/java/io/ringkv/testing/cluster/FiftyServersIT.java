@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -35,8 +36,8 @@ final class FiftyServersIT {
 
     @Test
     void arePlacedAtOnceAndRepairedAfterThreeDeaths() throws Exception {
-        EmbeddedClusterOptions options =
-                new EmbeddedClusterOptions(SERVERS, 1, SHARDS, REPLICAS, null, DOWN_AFTER, 2_500, 5_000);
+        EmbeddedClusterOptions options = new EmbeddedClusterOptions(
+                SERVERS, 1, SHARDS, REPLICAS, null, DOWN_AFTER, 2_500, 5_000, Map.of(), false, false, false);
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options)) {
             ClusterStatus first = status(cluster);
             assertThat(first.getServersList())

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -43,8 +44,8 @@ final class ManagerRecoveryIT {
 
     @Test
     void rebuildsTheGroupFromASurvivorAndThenFromTheServersAlone(@TempDir Path directory) {
-        EmbeddedClusterOptions options =
-                new EmbeddedClusterOptions(3, 3, 2, 2, directory, Duration.ofMinutes(10), 300, 600);
+        EmbeddedClusterOptions options = new EmbeddedClusterOptions(
+                3, 3, 2, 2, directory, Duration.ofMinutes(10), 300, 600, Map.of(), false, false, false);
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options)) {
             BlockingRingKvClient client = cluster.client().blocking();
             IntStream.range(0, KEYS).forEach(i -> client.put(key(i), key(i), LongTimeouts.WRITE));

@@ -7,6 +7,7 @@ import io.ringkv.rpc.SuspicionQuestion;
 import io.ringkv.rpc.Witness;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
@@ -19,7 +20,8 @@ final class ProbingIT {
 
     @Test
     void serversVouchForEachOtherAndAccuseOneThatDied() {
-        EmbeddedClusterOptions options = new EmbeddedClusterOptions(3, 1, 1, 1, null, Duration.ofSeconds(30), 300, 600);
+        EmbeddedClusterOptions options = new EmbeddedClusterOptions(
+                3, 1, 1, 1, null, Duration.ofSeconds(30), 300, 600, Map.of(), false, false, false);
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options)) {
             RingKvClient client = cluster.client();
             for (String server : List.of("s1", "s2", "s3")) {

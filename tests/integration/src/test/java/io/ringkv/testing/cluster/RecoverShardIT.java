@@ -19,6 +19,7 @@ import io.ringkv.rpc.RingHistoryQuestion;
 import io.ringkv.rpc.ShardRecovery;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -33,7 +34,8 @@ final class RecoverShardIT {
 
     @Test
     void goesOnFromTheSurvivorAndCleansTheFormerReplicasThatReturn() throws Exception {
-        EmbeddedClusterOptions options = new EmbeddedClusterOptions(3, 1, 1, 3, null, Duration.ofSeconds(4), 300, 600);
+        EmbeddedClusterOptions options = new EmbeddedClusterOptions(
+                3, 1, 1, 3, null, Duration.ofSeconds(4), 300, 600, Map.of(), false, false, false);
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options)) {
             RingKvClient client = cluster.client();
             BlockingRingKvClient blocking = client.blocking();

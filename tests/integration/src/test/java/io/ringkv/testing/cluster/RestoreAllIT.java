@@ -10,35 +10,30 @@ import java.net.BindException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** {@link EmbeddedCluster#restoreAll} and its deprecated alias undo partitions and restart stopped members. */
+/** {@link EmbeddedCluster#restoreAll} undoes partitions and restarts stopped members. */
 final class RestoreAllIT {
     @Test
-    @SuppressWarnings("deprecation")
-    void bothNamesHealPartitionsAndRestartMembers() {
+    void healsPartitionsAndRestartsMembers() {
         EmbeddedClusterOptions options =
                 EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(1);
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options)) {
-            long count = 0;
-            for (Runnable restore : List.<Runnable>of(cluster::restoreAll, cluster::mend)) {
-                cluster.partition("s1");
-                cluster.kill("s1");
-                cluster.kill("m1");
+            cluster.partition("s1");
+            cluster.kill("s1");
+            cluster.kill("m1");
 
-                restore.run();
+            cluster.restoreAll();
 
-                assertThat(cluster.runningServers()).containsExactly("s1");
-                assertThat(cluster.runningManagers()).containsExactly("m1");
-                assertThat(cluster.client()
-                                .blocking()
-                                .increment(Bytes.utf8("n"), 1, LongTimeouts.WRITE)
-                                .value())
-                        .isEqualTo(++count);
-            }
+            assertThat(cluster.runningServers()).containsExactly("s1");
+            assertThat(cluster.runningManagers()).containsExactly("m1");
+            assertThat(cluster.client()
+                            .blocking()
+                            .increment(Bytes.utf8("n"), 1, LongTimeouts.WRITE)
+                            .value())
+                    .isOne();
         }
     }
 

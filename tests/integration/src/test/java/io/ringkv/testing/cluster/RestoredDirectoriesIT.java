@@ -45,7 +45,18 @@ final class RestoredDirectoriesIT {
 
     private void start(int servers, int managers) {
         cluster = EmbeddedCluster.start(new EmbeddedClusterOptions(
-                servers, managers, 1, 0, root.resolve("data"), Duration.ofMinutes(10), 300, 600, Map.of()));
+                servers,
+                managers,
+                1,
+                0,
+                root.resolve("data"),
+                Duration.ofMinutes(10),
+                300,
+                600,
+                Map.of(),
+                false,
+                false,
+                false));
     }
 
     @AfterEach

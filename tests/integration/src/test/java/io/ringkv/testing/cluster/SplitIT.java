@@ -81,7 +81,7 @@ import org.junit.jupiter.api.io.TempDir;
 @SuppressWarnings("NullAway.Init") // set before the tests
 final class SplitIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final WriteOptions WRITE = new WriteOptions(TIMEOUT);
+    private static final WriteOptions WRITE = WriteOptions.defaults().withTimeout(TIMEOUT);
     private static final ReadOptions READ = ReadOptions.defaults().withTimeout(TIMEOUT);
     private static final Duration LONG = Duration.ofMinutes(30);
     private static final LockOptions LOCK = LockOptions.defaults().withTtl(LONG);

@@ -208,7 +208,7 @@ final class JsonFields {
 
     /** Four servers and two shards. Long election timeouts keep the leaders in place on a busy machine. */
     private static final EmbeddedClusterOptions CLUSTER = new EmbeddedClusterOptions(
-                    4, 1, 2, 3, null, Duration.ofMinutes(1), 1_500, 2_000)
+                    4, 1, 2, 3, null, Duration.ofMinutes(1), 1_500, 2_000, Map.of(), false, false, false)
             .withServerSetting("s2:etcd.port", "0")
             .withServerSetting("s2:etcd.keyspace", "copy");
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 class AcknowledgedWritesIT {
     private static final int KEYS = 10;
     private static final ReadOptions READ = ReadOptions.defaults().withTimeout(Await.DEADLINE);
-    private static final WriteOptions WRITE = new WriteOptions(Await.DEADLINE);
+    private static final WriteOptions WRITE = WriteOptions.defaults().withTimeout(Await.DEADLINE);
 
     private static void afterEachTransaction(RingKvClient writer, String prefix, BiConsumer<Bytes, Bytes> check) {
         for (int round = 0; round < 2 * KEYS; round++) {

@@ -56,7 +56,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @RingKvTest(servers = 1, managers = 1, shards = 3)
 class ContentionIT {
-    private static final WriteOptions PATIENT = new WriteOptions(Await.DEADLINE);
+    private static final WriteOptions PATIENT = WriteOptions.defaults().withTimeout(Await.DEADLINE);
     private static final ReadOptions READ = ReadOptions.defaults().withTimeout(Await.DEADLINE);
 
     /** One optimistic attempt and one with a claim, and some more for claims that lapse on a slow machine. */

@@ -71,7 +71,7 @@ class FairLocksIT {
     void aWaiterOutlastsALeaderChangeAndAHolderThatDoesNotQueue(EmbeddedCluster cluster) {
         RingKvClient client = cluster.client();
         Bytes name = Bytes.utf8("plain");
-        WriteOptions patient = new WriteOptions(Await.DEADLINE);
+        WriteOptions patient = WriteOptions.defaults().withTimeout(Await.DEADLINE);
         client.compareAndSet(name, Expectation.absent(), name, patient).join();
         assertThatThrownBy(() -> client.lock(name, OPTIONS.withMaxWait(Duration.ofMillis(100)))
                         .join())

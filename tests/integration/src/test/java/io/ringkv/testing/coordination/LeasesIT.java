@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 @RingKvTest(managers = 1, shards = 3)
 class LeasesIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final WriteOptions PATIENT = new WriteOptions(TIMEOUT);
+    private static final WriteOptions PATIENT = WriteOptions.defaults().withTimeout(TIMEOUT);
     private static final LockOptions LONG_LOCK = LockOptions.defaults().withTtl(Duration.ofMinutes(5));
 
     private static long count(BlockingRingKvClient client, String prefix) {
@@ -79,7 +79,8 @@ class LeasesIT {
                         .flatMap(KeyExpiry::remaining)
                         .orElseThrow())
                 .isBetween(Duration.ofMinutes(50), Duration.ofHours(1));
-        assertThat(client.expiry(Bytes.utf8("ttl/plain"))).contains(new KeyExpiry(Optional.empty(), Optional.empty()));
+        assertThat(client.expiry(Bytes.utf8("ttl/plain")))
+                .contains(new KeyExpiry(Optional.empty(), Optional.empty(), Optional.empty()));
         assertThat(client.expiry(Bytes.utf8("ttl/short"))).isEmpty();
     }
 

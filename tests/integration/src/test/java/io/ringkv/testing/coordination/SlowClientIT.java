@@ -38,7 +38,7 @@ class SlowClientIT {
                         cluster.clientOptions().eventLoops(link).build())) {
             CompletableFuture<BatchResult> commit = slow.transact(
                     Batch.builder().put(home, LARGE).put(participant, home).build(),
-                    new WriteOptions(Duration.ofMinutes(4)));
+                    WriteOptions.defaults().withTimeout(Duration.ofMinutes(4)));
             Await.until(
                     "the part",
                     () -> cluster.server("s1").replicas().replicas().stream()

@@ -55,7 +55,7 @@ import org.junit.jupiter.api.Test;
 @RingKvTest(managers = 1, shards = 4)
 class TransactionsIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final WriteOptions PATIENT = new WriteOptions(TIMEOUT);
+    private static final WriteOptions PATIENT = WriteOptions.defaults().withTimeout(TIMEOUT);
     private static final ReadOptions READ = ReadOptions.defaults().withTimeout(TIMEOUT);
 
     /** Keys with this prefix, each on another shard. */

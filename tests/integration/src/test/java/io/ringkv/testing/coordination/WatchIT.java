@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 @RingKvTest(managers = 1, shards = 3)
 class WatchIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final WriteOptions PATIENT = new WriteOptions(TIMEOUT);
+    private static final WriteOptions PATIENT = WriteOptions.defaults().withTimeout(TIMEOUT);
 
     private static Watch watch(EmbeddedCluster cluster, WatchRequest request) {
         return cluster.client().watch(request.withTimeout(TIMEOUT)).join();

@@ -51,7 +51,7 @@ public final class OrderStore {
     }
 
     private <T> T transact(Function<BlockingTransaction, T> function) {
-        return kv.transact(function, new WriteOptions(timeout));
+        return kv.transact(function, WriteOptions.defaults().withTimeout(timeout));
     }
 
     private ScanRequest prefix(String prefix) {

@@ -184,7 +184,8 @@ final class RangeMeasurements {
         byte[] value = value(bytes);
         for (int first = 0; first < keys; first += 500) {
             IntStream.range(first, Math.min(keys, first + 500))
-                    .mapToObj(i -> client.put(prefix + i, value, new WriteOptions(TIMEOUT)))
+                    .mapToObj(i -> client.put(
+                            prefix + i, value, WriteOptions.defaults().withTimeout(TIMEOUT)))
                     .toList()
                     .forEach(CompletableFuture::join);
         }
@@ -227,7 +228,10 @@ final class RangeMeasurements {
             repeat(
                     "put",
                     cpu,
-                    () -> client.put("k" + random.nextInt(50_000), new byte[100], new WriteOptions(TIMEOUT)));
+                    () -> client.put(
+                            "k" + random.nextInt(50_000),
+                            new byte[100],
+                            WriteOptions.defaults().withTimeout(TIMEOUT)));
             repeat("get", cpu, () -> client.get("k" + random.nextInt(50_000)));
         }
     }

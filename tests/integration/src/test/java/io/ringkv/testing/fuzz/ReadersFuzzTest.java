@@ -6,6 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.cli.Main;
 import io.ringkv.cli.command.CliContext;
 import io.ringkv.client.SessionToken;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -277,6 +278,7 @@ final class ReadersFuzzTest {
                 1,
                 List.of(new ReplicaRecord(server.id(), ReplicaRole.VOTER)),
                 null);
-        return new ShardMap(new ClusterId(new UUID(1, 2)), 4, 1, List.of(shard), List.of(server), List.of());
+        return new ShardMap(
+                new ClusterId(new UUID(1, 2)), 4, 1, List.of(shard), List.of(server), List.of(), FeatureLevel.LOWEST);
     }
 }

@@ -56,7 +56,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class RangesIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final WriteOptions PATIENT = new WriteOptions(TIMEOUT);
+    private static final WriteOptions PATIENT = WriteOptions.defaults().withTimeout(TIMEOUT);
 
     private final EmbeddedCluster cluster;
     private final BlockingRingKvClient client;

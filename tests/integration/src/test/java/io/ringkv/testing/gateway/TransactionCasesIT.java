@@ -58,7 +58,7 @@ final class TransactionCasesIT {
             """;
 
     private static final LeaseId ENDED = LeaseId.parse("0".repeat(31) + "1");
-    private static final WriteOptions PATIENT = new WriteOptions(Await.DEADLINE);
+    private static final WriteOptions PATIENT = WriteOptions.defaults().withTimeout(Await.DEADLINE);
 
     private final EmbeddedCluster cluster;
     private final BlockingRingKvClient client;

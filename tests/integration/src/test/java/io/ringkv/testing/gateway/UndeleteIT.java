@@ -62,7 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class UndeleteIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final WriteOptions WRITE = new WriteOptions(TIMEOUT);
+    private static final WriteOptions WRITE = WriteOptions.defaults().withTimeout(TIMEOUT);
     private static final ReadOptions READ = ReadOptions.defaults().withTimeout(TIMEOUT);
 
     private record Output(String out, String err) {

@@ -282,7 +282,6 @@ final class ClusterScriptIT {
                 "--networks lossy 20 s1",
                 "--networks delay 100 s1",
                 "--networks heal",
-                "--networks mend",
                 "--disks fill 92 s1",
                 "--disks fail-disk s1",
                 "--disks power-off s1",
@@ -296,29 +295,26 @@ final class ClusterScriptIT {
     }
 
     @Test
-    void healAndItsFormerNameMendRemoveTheSameFaults() throws Exception {
+    void healChecksItsLinksAndRestartsNoProcess() throws Exception {
         up();
         set("NETWORK", "999"); // beyond the numbers of real clusters
         machine.program("ip", "true");
 
-        for (String verb : List.of("heal", "mend")) {
-            Finished all = machine.run("cluster", verb);
-            Finished malformed = machine.run("cluster", verb, "s1");
-            Finished oneLink = machine.run("cluster", verb, "s1:s2");
+        Finished all = machine.run("cluster", "heal");
+        Finished malformed = machine.run("cluster", "heal", "s1");
+        Finished oneLink = machine.run("cluster", "heal", "s1:s2");
 
-            assertThat(all.exitCode()).as(all.err()).isZero();
-            assertThat(malformed.exitCode()).isEqualTo(2);
-            assertThat(malformed.err()).contains("'s1' is not a link");
-            assertThat(oneLink.err()).contains("'s2' is not a member that has been started");
-        }
-        assertThat(calls("server")).as("neither restarts a process").hasSize(3);
+        assertThat(all.exitCode()).as(all.err()).isZero();
+        assertThat(malformed.exitCode()).isEqualTo(2);
+        assertThat(malformed.err()).contains("'s1' is not a link");
+        assertThat(oneLink.err()).contains("'s2' is not a member that has been started");
+        assertThat(calls("server")).hasSize(3);
     }
 
     @Test
     void helpGroupsTheCommands() throws Exception {
         assertThat(machine.run("cluster", "--help").out())
-                .containsSubsequence(
-                        "Run a cluster:", "  up ", "  destroy ", "Inject faults:", "  kill ", "  heal ", "mend");
+                .containsSubsequence("Run a cluster:", "  up ", "  destroy ", "Inject faults:", "  kill ", "  heal ");
     }
 
     /** A clock must stop drifting once it is reset. */
