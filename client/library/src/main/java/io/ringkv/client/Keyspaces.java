@@ -1,11 +1,12 @@
 package io.ringkv.client;
 
 import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspaceLives;
-import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
@@ -29,8 +30,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -41,15 +41,19 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each method is idempotent. A call that has failed may have done a part of its work, and repeating it does the
  * rest. A creation and a deletion of one name must not run at the same time. The futures fail with a
- * {@link RingKvException}.
+ * {@link RingKvException}. Each call runs on a virtual thread of its own. Cancelling its future does not stop it, but
+ * closing the client does.
  */
 public final class Keyspaces {
     private static final Logger LOG = LoggerFactory.getLogger(Keyspaces.class);
     /** Of each request. */
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private static final int LIST_ATTEMPTS = 50;
-    private static final long LIST_RETRY_MILLIS = 100;
+    /** For how long a list starts again because shards have split. */
+    private static final Duration LIST_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final Executor VIRTUAL_THREADS =
+            task -> Thread.ofVirtual().name("ringkv-keyspaces").start(task);
 
     private final RingKvClient client;
     private final Executor hashing;
@@ -84,25 +88,24 @@ public final class Keyspaces {
      * left. One without keeps them, and their protection. Grants that it has to revoke are logged as a warning.
      */
     public CompletableFuture<Creation> create(String name, KeyspaceSettings settings) {
-        return change(name, settings, true);
+        return start(() -> change(callsOf(name), settings, true));
     }
 
     /** Gives a keyspace the settings, or fails with {@code KEYSPACE_NOT_FOUND}. */
     public CompletableFuture<KeyspaceInfo> update(String name, KeyspaceSettings settings) {
-        return change(name, settings, false).thenApply(Creation::keyspace);
+        return start(() -> change(callsOf(name), settings, false).keyspace());
     }
 
     /** Describes one keyspace; empty if it does not exist. */
     public CompletableFuture<Optional<KeyspaceInfo>> get(String name) {
-        return with(name, KeyspaceCalls::describe)
-                .thenApply(found -> Optional.of(found)
-                        .filter(each -> each.getState() != State.DELETED)
-                        .map(KeyspaceInfo::of));
+        return start(() -> Optional.of(describe(callsOf(name)))
+                .filter(found -> found.getState() != State.DELETED)
+                .map(KeyspaceInfo::of));
     }
 
     /** Describes all keyspaces, sorted by name. */
     public CompletableFuture<List<KeyspaceInfo>> list() {
-        return list(LIST_ATTEMPTS);
+        return start(() -> Waits.retrying(LIST_TIMEOUT, e -> e.code() == ErrorCode.RANGE_CHANGED, this::listOnce));
     }
 
     /**
@@ -110,48 +113,52 @@ public final class Keyspaces {
      * keys of a large one are removed in the background, and until then {@link #create} fails with {@code UNAVAILABLE}.
      */
     public CompletableFuture<Boolean> delete(String name) {
-        return with(
-                name,
-                calls -> calls.describe().thenCompose(found -> {
-                    boolean exists = found.getState() == State.OPEN || found.getState() == State.LOADING;
-                    CompletableFuture<?> deleted = exists ? calls.delete(found.getId()) : CompletableFuture.allOf();
-                    // In this order, because the users' deletion ends the protection.
-                    return deleted.thenCompose(
-                                    done -> lives(calls).end(found, exists ? Users.DELETE_ONCE : Users.DELETE_AGAIN))
-                            .thenApply(done -> exists);
-                }));
+        return start(() -> {
+            KeyspaceCalls calls = callsOf(name);
+            KeyspaceRecord found = describe(calls);
+            boolean exists = found.getState() == State.OPEN || found.getState() == State.LOADING;
+            if (exists) {
+                Waits.result(calls.delete(found.getId()));
+            }
+            // In this order, because the users' deletion ends the protection.
+            lives(calls).end(found, exists ? Users.DELETE_ONCE : Users.DELETE_AGAIN);
+            return exists;
+        });
     }
 
-    private <T> CompletableFuture<T> with(String name, Function<KeyspaceCalls, CompletableFuture<T>> work) {
-        return client.shardMap()
-                .thenCompose(known -> work.apply(Shards.of(client).keyspace(name, TIMEOUT)));
+    /** Runs the work, which blocks, once the client has a shard map. */
+    private <T> CompletableFuture<T> start(Supplier<T> work) {
+        return client.shardMap().thenApplyAsync(_ -> work.get(), VIRTUAL_THREADS);
+    }
+
+    private KeyspaceCalls callsOf(String name) {
+        return Shards.of(client).keyspace(name, TIMEOUT);
+    }
+
+    private static KeyspaceRecord describe(KeyspaceCalls calls) {
+        return Waits.result(calls.describe());
     }
 
     /**
      * It reads the users first, so that those of a keyspace that is then found deleted cannot be those of a concurrent
      * creation.
      */
-    private CompletableFuture<Creation> change(String name, KeyspaceSettings settings, boolean mayCreate) {
+    private Creation change(KeyspaceCalls calls, KeyspaceSettings settings, boolean mayCreate) {
         KeyspaceSettings.Root root = settings.root;
-        return with(
-                name,
-                calls -> (root == null
-                                ? CompletableFuture.completedFuture(AccessRules.getDefaultInstance())
-                                : usersOf(name))
-                        .thenCompose(rules -> calls.describe().thenCompose(found -> {
-                            requireUsable(calls, found, mayCreate);
-                            return (root == null
-                                            ? lives(calls).endIfDeleted(found, Users.KEEP_IF_LEFT, LOG::warn)
-                                            : setRoot(calls, found, rules, root))
-                                    .thenCompose(done -> createOrLimit(calls, found, settings.limits));
-                        }))
-                        .thenCompose(isNew -> calls.describe().thenApply(now -> {
-                            requireUsable(calls, now, false);
-                            return new Creation(KeyspaceInfo.of(now), isNew);
-                        })));
+        AccessRules own = root == null ? AccessRules.getDefaultInstance() : usersOf(calls.name());
+        KeyspaceRecord found = usable(calls, mayCreate);
+        if (root == null) {
+            lives(calls).endIfDeleted(found, Users.KEEP_IF_LEFT, LOG::warn);
+        } else {
+            setRoot(calls, found, own, root);
+        }
+        boolean isNew = createOrLimit(calls, found, settings.limits);
+        return new Creation(KeyspaceInfo.of(usable(calls, false)), isNew);
     }
 
-    private static void requireUsable(KeyspaceCalls calls, KeyspaceRecord found, boolean mayCreate) {
+    /** Reads the record of the name. It must be open, or also free if {@code mayCreate}. */
+    private static KeyspaceRecord usable(KeyspaceCalls calls, boolean mayCreate) {
+        KeyspaceRecord found = describe(calls);
         if (!mayCreate && found.getState() != State.OPEN) {
             throw calls.notFound();
         } else if (found.getState() == State.DELETING) {
@@ -164,103 +171,92 @@ public final class Keyspaces {
                     ErrorCode.KEYSPACE_EXISTS,
                     "An import or restore of the keyspace " + calls.name() + " has not ended");
         }
+        return found;
     }
 
-    private CompletableFuture<Boolean> createOrLimit(KeyspaceCalls calls, KeyspaceRecord found, KeyspaceLimits limits) {
+    /** Returns whether it has created the keyspace. */
+    private boolean createOrLimit(KeyspaceCalls calls, KeyspaceRecord found, KeyspaceLimits limits) {
         if (found.getState() == State.OPEN) {
-            return calls.setLimitsIfChanged(found.getId(), found.getLimits(), limits)
-                    .thenApply(done -> false);
+            Waits.result(calls.setLimitsIfChanged(found.getId(), found.getLimits(), limits));
+            return false;
         }
-        return calls.createEmpty(found, limits, random)
-                .thenApply(id -> true)
-                .exceptionallyCompose(failure -> !Futures.hasCode(failure, ErrorCode.KEYSPACE_EXISTS)
-                        ? CompletableFuture.failedFuture(failure)
-                        : calls.describe().thenCompose(other -> {
-                            // Another caller was first.
-                            requireUsable(calls, other, false);
-                            return createOrLimit(calls, other, limits);
-                        }));
+        try {
+            Waits.result(calls.createEmpty(found, limits, random));
+            return true;
+        } catch (RingKvException e) {
+            if (e.code() != ErrorCode.KEYSPACE_EXISTS) {
+                throw e;
+            }
+            // Another caller was first.
+            return createOrLimit(calls, usable(calls, false), limits);
+        }
     }
 
-    /** A hash that matches the password stays, because a new one would end root's tokens. */
-    private CompletableFuture<?> setRoot(
-            KeyspaceCalls calls, KeyspaceRecord found, AccessRules rules, KeyspaceSettings.Root root) {
+    private void setRoot(KeyspaceCalls calls, KeyspaceRecord found, AccessRules own, KeyspaceSettings.Root root) {
         KeyspaceMirrors.requireOwnUsers(found);
-        AccessRules own = KeyspaceRules.of(rules, calls.name());
-        PasswordHash stored = own.getUsersList().stream()
+        String password = root.password();
+        PasswordHash hash = password == null
+                ? root.hash()
+                : Waits.result(CompletableFuture.supplyAsync(() -> hashOf(password, own), hashing));
+        lives(calls).endIfDeleted(found, Users.DELETE_ONCE, LOG::warn);
+        if (found.getState() == State.DELETED && found.getId() != 0 && hasMoreThanRoot(own)) {
+            lives(calls).end(found, Users.DELETE_AGAIN);
+        }
+        ChangeRequest request = ChangeRequest.newBuilder()
+                .setChangeAccess(AccessChange.newBuilder().setName(calls.name()).setSetRoot(hash))
+                .setHasEndedFormer(true)
+                .build();
+        Waits.result(client.admin().change(request, TIMEOUT));
+        if (found.getState() == State.OPEN) {
+            Waits.result(KeyspaceMirrors.confirmUsers(calls.describe()));
+        }
+    }
+
+    /** Root's hash stays if it matches the password, because a new one would end root's tokens. Slow. */
+    private static PasswordHash hashOf(String password, AccessRules own) {
+        return own.getUsersList().stream()
                 .filter(user -> user.getName().equals(KeyspaceRules.ROOT))
                 .map(User::getPassword)
+                .filter(stored -> !stored.getHash().isEmpty()
+                        && Passwords.fitsBcrypt(password) == stored.getBcrypt()
+                        && Passwords.matches(password, stored))
                 .findFirst()
-                .orElse(PasswordHash.getDefaultInstance());
-        boolean hasLeftovers = found.getState() == State.DELETED
-                && found.getId() != 0
-                && Stream.concat(
-                                own.getUsersList().stream().map(User::getName),
-                                own.getRolesList().stream().map(Role::getName))
-                        .anyMatch(each -> !each.equals(KeyspaceRules.ROOT));
-        String password = root.password();
-        CompletableFuture<PasswordHash> wanted = password == null
-                ? CompletableFuture.completedFuture(root.hash())
-                : CompletableFuture.supplyAsync(
-                        () -> !stored.getHash().isEmpty()
-                                        && Passwords.fitsBcrypt(password) == stored.getBcrypt()
-                                        && Passwords.matches(password, stored)
-                                ? stored
-                                : Passwords.hashInKeyspace(password),
-                        hashing);
-        return wanted.thenCompose(hash -> lives(calls)
-                .endIfDeleted(found, Users.DELETE_ONCE, LOG::warn)
-                .thenCompose(done -> hasLeftovers
-                        ? lives(calls).end(found, Users.DELETE_AGAIN).thenRun(() -> {})
-                        : CompletableFuture.allOf())
-                .thenCompose(done -> sendRoot(calls.name(), hash))
-                .thenCompose(done -> found.getState() == State.OPEN
-                        ? KeyspaceMirrors.confirmUsers(calls.describe())
-                        : CompletableFuture.allOf()));
+                .orElseGet(() -> Passwords.hashInKeyspace(password));
     }
 
-    private CompletableFuture<AccessRules> usersOf(String name) {
+    private static boolean hasMoreThanRoot(AccessRules own) {
+        return Stream.concat(
+                        own.getUsersList().stream().map(User::getName),
+                        own.getRolesList().stream().map(Role::getName))
+                .anyMatch(name -> !name.equals(KeyspaceRules.ROOT));
+    }
+
+    /** The keyspace's own users and roles, with the hashes of their passwords. */
+    private AccessRules usersOf(String name) {
         Question question = Question.newBuilder()
                 .setAccess(AccessQuestion.newBuilder().setKeyspace(name).setWithHashes(true))
                 .build();
-        return client.admin()
-                .ask(question, TIMEOUT)
-                .thenApply(answer -> answer.getAccess().getRules());
+        return KeyspaceRules.of(
+                Waits.result(client.admin().ask(question, TIMEOUT)).getAccess().getRules(), name);
     }
 
     private KeyspaceLives lives(KeyspaceCalls calls) {
         return new KeyspaceLives(client.admin(), calls);
     }
 
-    private CompletableFuture<?> sendRoot(String name, PasswordHash hash) {
-        ChangeRequest request = ChangeRequest.newBuilder()
-                .setChangeAccess(AccessChange.newBuilder().setName(name).setSetRoot(hash))
-                .setHasEndedFormer(true)
-                .build();
-        return client.admin().change(request, TIMEOUT);
-    }
-
-    private CompletableFuture<List<KeyspaceInfo>> list(int attempts) {
-        return client.shardMap()
-                .thenCompose(map -> {
-                    if (!map.isComplete()) {
-                        throw new RingKvException(ErrorCode.UNAVAILABLE, "The cluster has no shards yet");
-                    }
-                    Shards shards = Shards.of(client);
-                    List<CompletableFuture<List<KeyspaceRecord>>> replies = map.shards().stream()
-                            .map(shard -> shards.keyspacesIn(shard.id(), shard.range(), TIMEOUT))
-                            .toList();
-                    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
-                            .thenApply(done -> replies.stream()
-                                    .flatMap(reply -> reply.join().stream())
-                                    .map(KeyspaceInfo::of)
-                                    .sorted(Comparator.comparing(KeyspaceInfo::name))
-                                    .toList());
-                })
-                .exceptionallyCompose(failure -> attempts > 1 && Futures.hasCode(failure, ErrorCode.RANGE_CHANGED)
-                        ? new CompletableFuture<Boolean>()
-                                .completeOnTimeout(true, LIST_RETRY_MILLIS, TimeUnit.MILLISECONDS)
-                                .thenCompose(later -> list(attempts - 1))
-                        : CompletableFuture.failedFuture(failure));
+    private List<KeyspaceInfo> listOnce() {
+        Shards shards = Shards.of(client);
+        ShardMap map = shards.map();
+        if (!map.isComplete()) {
+            throw new RingKvException(ErrorCode.UNAVAILABLE, "The cluster has no shards yet");
+        }
+        List<CompletableFuture<List<KeyspaceRecord>>> replies = map.shards().stream()
+                .map(shard -> shards.keyspacesIn(shard.id(), shard.range(), TIMEOUT))
+                .toList();
+        return replies.stream()
+                .flatMap(reply -> Waits.result(reply).stream())
+                .map(KeyspaceInfo::of)
+                .sorted(Comparator.comparing(KeyspaceInfo::name))
+                .toList();
     }
 }

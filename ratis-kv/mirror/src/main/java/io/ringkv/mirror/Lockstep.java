@@ -1,6 +1,7 @@
 package io.ringkv.mirror;
 
 import io.ringkv.client.backup.Waits;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.mirror.cluster.Workers;
@@ -114,7 +115,7 @@ final class Lockstep {
                 }
             }
         } catch (InterruptedException e) {
-            throw Waits.interrupted(e);
+            throw Futures.interrupted(e);
         }
         stages.values().stream().filter(CompletableFuture::isDone).forEach(Waits::result);
         requireNotInterrupted();

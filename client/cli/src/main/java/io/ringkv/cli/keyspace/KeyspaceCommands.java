@@ -13,7 +13,6 @@ import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspaceLives;
-import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
@@ -35,7 +34,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -85,8 +83,7 @@ public final class KeyspaceCommands {
         protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
             KeyspaceCalls calls = keyspace.calls();
             KeyspaceRecord former = calls.describe().get();
-            lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn)
-                    .get();
+            lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn);
             calls.createEmpty(former, limits.limits(), ThreadLocalRandom.current())
                     .get();
             return keyspace.existing();
@@ -206,8 +203,7 @@ public final class KeyspaceCommands {
             lives().endIfDeleted(
                             keyspace.calls().describe().get(),
                             keepsUsers ? users : KeyspaceEnd.Users.DELETE_IF_UNRECORDED,
-                            this::warn)
-                    .get();
+                            this::warn);
             KeyspaceRecord found = keyspace.existing();
             if (found.getKeys() > 0 && !isConfirmed) {
                 throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
@@ -216,7 +212,7 @@ public final class KeyspaceCommands {
                         .build();
             }
             keyspace.delete(found.getId());
-            lives().end(found, users).get();
+            lives().end(found, users);
             return keyspace.calls().describe().get();
         }
     }
@@ -253,7 +249,7 @@ public final class KeyspaceCommands {
         @Override
         protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
             KeyspaceRecord found = keyspace.existing();
-            lives().acceptCertificates(!off).get();
+            lives().acceptCertificates(!off);
             return found;
         }
     }
@@ -302,52 +298,53 @@ public final class KeyspaceCommands {
         private final List<String> warnings = new ArrayList<>();
 
         /** A restore under a free name needs no manager, so without one it goes ahead with a warning. */
-        private void refuseUsersOfLaterOwner(KeyspaceCopy keyspace, List<Long> savedIds, Instant created)
-                throws InterruptedException {
+        private void refuseUsersOfLaterOwner(KeyspaceCopy keyspace, List<Long> savedIds, Instant created) {
             List<Long> ids = savedIds;
+            boolean keepsLaterOwner = false;
             try {
                 if (savedIds.isEmpty()) {
-                    ids = lives().idsEndedSince(created).get();
+                    ids = lives().idsEndedSince(created);
                 }
-                if (!ids.isEmpty() && lives().keepsLaterOwner(ids).get()) {
-                    throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                            .sentence("The name " + name + " has been used again since the backup, and the users that"
-                                    + " were kept from that keyspace could read the restored keys")
-                            .advice("Restore a later point, or add --with-users to return the keyspace to the owner"
-                                    + " in the backup. If the owner is the same, add --same-owner")
-                            .build();
-                }
-            } catch (ExecutionException e) {
+                keepsLaterOwner = !ids.isEmpty() && lives().keepsLaterOwner(ids);
+            } catch (RingKvException e) {
                 warnings.add("It could not be checked whether the name has had another owner since the backup. "
-                        + Futures.cause(e).getMessage());
+                        + e.getMessage());
+            }
+            if (keepsLaterOwner) {
+                throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                        .sentence("The name " + name + " has been used again since the backup, and the users that"
+                                + " were kept from that keyspace could read the restored keys")
+                        .advice("Restore a later point, or add --with-users to return the keyspace to the owner"
+                                + " in the backup. If the owner is the same, add --same-owner")
+                        .build();
             }
             if (savedIds.isEmpty()) {
                 // What an interrupted restore of such a backup has left is not open, and has none of these ids.
                 KeyspaceRecord present = Waits.result(keyspace.calls().describe());
                 if (present.getState() == KeyspaceRecord.State.OPEN) {
-                    Waits.result(lives().requireSameOwner(present, ids));
+                    lives().requireSameOwner(present, ids);
                 }
             }
         }
 
         /** The keys are back without a manager, so its absence is reported and does not fail the restore. */
-        private void resume(Backup backup, List<Long> ids) throws InterruptedException {
+        private void resume(Backup backup, List<Long> ids) {
             try {
-                if (lives().keepsLaterOwner(ids).get()) {
+                if (lives().keepsLaterOwner(ids)) {
                     warnings.add("The name " + name + " has been used again since the backup, and the users and"
                             + " certificates of that owner were kept. So those of the backup's owner stay refused. To"
                             + " give the keyspace back to that one, delete it, and restore it with --with-users.");
                 } else if (!ids.isEmpty()) {
-                    lives().resume(ids, backup.users()).get();
-                } else if (lives().refusesCertificates().get()) {
+                    lives().resume(ids, backup.users());
+                } else if (lives().refusesCertificates()) {
                     warnings.add("The backup does not record which former keyspace " + name + " it holds, so their"
                             + " certificates stay refused. Issue new ones, or let those of all former owners in with"
                             + " ringkv keyspace accept-certificates " + name + ".");
                 }
-            } catch (ExecutionException e) {
+            } catch (RingKvException e) {
                 warnings.add(
                         "If the keyspace was deleted, its certificates are still refused; see ringkv keyspace accept-certificates. "
-                                + Futures.cause(e).getMessage());
+                                + e.getMessage());
             }
         }
 
@@ -397,9 +394,8 @@ public final class KeyspaceCommands {
                 List<Long> ids =
                         wanted.equals(name) ? KeyspaceLives.idsOf(file.saved().getLineage()) : List.of();
                 Instant created = backup.manifest().created();
-                List<Long> possibleIds = wanted.equals(name) && ids.isEmpty() && replacesUsers()
-                        ? Waits.result(lives().idsEndedSince(created))
-                        : ids;
+                List<Long> possibleIds =
+                        wanted.equals(name) && ids.isEmpty() && replacesUsers() ? lives().idsEndedSince(created) : ids;
                 Runnable installUsers = usersOf(UserCopy.Source.of(users), possibleIds);
                 if (wanted.equals(name) && !replacesUsers() && !isSameOwner) {
                     refuseUsersOfLaterOwner(keyspace, ids, created);

@@ -60,11 +60,11 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
         if (withUsers) {
             Runnable install = copy.prepare(source);
             endIfDeleted(former);
-            if (!Waits.result(lives().mayHaveOtherOwner(former, sourceIds))) {
+            if (!lives().mayHaveOtherOwner(former, sourceIds)) {
                 return install;
             }
             return () -> {
-                Waits.result(lives().endReplaced(former));
+                lives().endReplaced(former);
                 warn(
                         "The name " + name()
                                 + " has been used again, and its last keyspace may have been another owner's."
@@ -72,7 +72,7 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
                 install.run();
             };
         }
-        Waits.result(lives().requireSameOwner(former, sourceIds));
+        lives().requireSameOwner(former, sourceIds);
         copy.omit(source);
         try {
             endIfDeleted(former);
@@ -85,6 +85,6 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
     }
 
     private void endIfDeleted(KeyspaceRecord former) {
-        Waits.result(lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn));
+        lives().endIfDeleted(former, KeyspaceEnd.Users.KEEP_IF_LEFT, this::warn);
     }
 }

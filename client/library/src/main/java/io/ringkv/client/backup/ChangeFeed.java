@@ -3,6 +3,7 @@ package io.ringkv.client.backup;
 import io.ringkv.client.keyspace.IdleKeyspaces;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.operation.ChangeCursor;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -220,7 +221,7 @@ public final class ChangeFeed<T> {
                 replies.drainPermits();
             }
         } catch (InterruptedException e) {
-            throw Waits.interrupted(e);
+            throw Futures.interrupted(e);
         }
     }
 

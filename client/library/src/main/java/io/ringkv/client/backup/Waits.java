@@ -1,6 +1,7 @@
 package io.ringkv.client.backup;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.Backoff;
@@ -10,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionService;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -31,16 +31,7 @@ public final class Waits {
     private Waits() {}
 
     public static <T> T result(Future<T> future) {
-        try {
-            return future.get();
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof RuntimeException failure) {
-                throw failure;
-            }
-            throw new IllegalStateException(e.getCause());
-        } catch (InterruptedException e) {
-            throw interrupted(e);
-        }
+        return Futures.await(future);
     }
 
     /** Returns the results in the order of the items. The first failure stops the other workers. */
@@ -55,7 +46,7 @@ public final class Waits {
             }
             return results.stream().map(Waits::result).toList();
         } catch (InterruptedException e) {
-            throw interrupted(e);
+            throw Futures.interrupted(e);
         } finally {
             workers.shutdownNow();
             var unused = Uninterruptibles.awaitTerminationUninterruptibly(workers, 1, TimeUnit.MINUTES);
@@ -93,12 +84,7 @@ public final class Waits {
         try {
             TimeUnit.MILLISECONDS.sleep(millis);
         } catch (InterruptedException e) {
-            throw interrupted(e);
+            throw Futures.interrupted(e);
         }
-    }
-
-    public static RingKvException interrupted(InterruptedException cause) {
-        Thread.currentThread().interrupt();
-        return new RingKvException(ErrorCode.CLIENT_CLOSED, "The command was interrupted", cause);
     }
 }

@@ -29,15 +29,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Tells the managers when a keyspace has ended, and when another continues it. Each method is safe to repeat. For
- * RingKV's own servers and tools; not API.
+ * Tells the managers when a keyspace has ended, and when another continues it. The methods block, and each is safe to
+ * repeat. For RingKV's own servers and tools; not API.
  */
 public final class KeyspaceLives {
     private final ClusterAdmin managers;
@@ -91,13 +90,15 @@ public final class KeyspaceLives {
     }
 
     /** Ends the access to a keyspace. It must be deleted first, because this also ends its protection. */
-    public CompletableFuture<?> end(KeyspaceRecord deleted, KeyspaceEnd.Users users) {
-        return recordEnd(deleted, users)
-                .thenCompose(reply -> shutOutEarlierRules(deleted.getId(), reply.getAccessVersion()));
+    public void end(KeyspaceRecord deleted, KeyspaceEnd.Users users) {
+        long accessVersion = recordEnd(deleted, users);
+        shutOutEarlierRules(deleted.getId(), accessVersion);
     }
 
-    private CompletableFuture<ChangeReply> recordEnd(KeyspaceRecord life, KeyspaceEnd.Users users) {
-        return change(AccessChange.newBuilder().setEndKeyspace(endOf(life, users)));
+    /** Returns a version of the access rules that includes the end. */
+    private long recordEnd(KeyspaceRecord life, KeyspaceEnd.Users users) {
+        return change(AccessChange.newBuilder().setEndKeyspace(endOf(life, users)))
+                .getAccessVersion();
     }
 
     /** What the managers record of a keyspace that has ended. */
@@ -110,21 +111,23 @@ public final class KeyspaceLives {
     }
 
     /** Ends the access to an empty or deleted keyspace whose place a load has taken. The load must still be closed. */
-    public CompletableFuture<?> endReplaced(KeyspaceRecord former) {
-        return recordEnd(former, KeyspaceEnd.Users.DELETE_ONCE)
-                .thenCompose(reply -> keyspace.describe()
-                        .thenCompose(load -> shutOutEarlierRules(load.getId(), reply.getAccessVersion())));
+    public void endReplaced(KeyspaceRecord former) {
+        long accessVersion = recordEnd(former, KeyspaceEnd.Users.DELETE_ONCE);
+        shutOutEarlierRules(Futures.await(keyspace.describe()).getId(), accessVersion);
     }
 
-    private CompletableFuture<?> shutOutEarlierRules(long id, long version) {
-        return id == 0
-                ? CompletableFuture.allOf()
-                : keyspace.requireAccessVersion(id, version)
-                        .thenRun(() -> {})
-                        // If the name has a new keyspace, the client that created it has already taken this step.
-                        .exceptionallyCompose(failure -> Futures.hasCode(failure, ErrorCode.KEYSPACE_NOT_FOUND)
-                                ? CompletableFuture.allOf()
-                                : CompletableFuture.failedFuture(failure));
+    private void shutOutEarlierRules(long id, long version) {
+        if (id == 0) {
+            return;
+        }
+        try {
+            Futures.await(keyspace.requireAccessVersion(id, version));
+        } catch (RingKvException e) {
+            // If the name has a new keyspace, the client that created it has already taken this step.
+            if (e.code() != ErrorCode.KEYSPACE_NOT_FOUND) {
+                throw e;
+            }
+        }
     }
 
     /**
@@ -133,19 +136,16 @@ public final class KeyspaceLives {
      *
      * @param warnings is told if that has left users to the next keyspace, or has revoked grants
      */
-    public CompletableFuture<?> endIfDeleted(
-            KeyspaceRecord former, KeyspaceEnd.Users users, Consumer<String> warnings) {
+    public void endIfDeleted(KeyspaceRecord former, KeyspaceEnd.Users users, Consumer<String> warnings) {
         if (former.getState() != KeyspaceRecord.State.DELETED || former.getId() == 0) {
-            return CompletableFuture.allOf();
+            return;
         }
-        return deleted()
-                .thenCompose(before -> end(former, users)
-                        .thenCompose(done -> deleted())
-                        .thenAccept(after -> {
-                            if (!after.isEmpty() && !after.equals(before)) {
-                                warnOf(after.get(after.size() - 1), warnings);
-                            }
-                        }));
+        List<DeletedKeyspace> before = deleted();
+        end(former, users);
+        List<DeletedKeyspace> after = deleted();
+        if (!after.isEmpty() && !after.equals(before)) {
+            warnOf(after.getLast(), warnings);
+        }
     }
 
     private static void warnOf(DeletedKeyspace life, Consumer<String> warnings) {
@@ -167,13 +167,11 @@ public final class KeyspaceLives {
      * @param ids the {@linkplain #idsOf ids} of the saved keyspace
      * @param backup the rules that were saved with it
      */
-    public CompletableFuture<?> resume(List<Long> ids, AccessRules backup) {
+    public void resume(List<Long> ids, AccessRules backup) {
         List<DeletedKeyspace> saved = KeyspaceRules.deleted(backup, keyspace.name());
-        return deleted().thenCompose(present -> {
-            KeyspaceContinuation.Builder source =
-                    KeyspaceContinuation.newBuilder().addAllIds(ids).addAllEarlier(afterRestore(present, saved, ids));
-            return change(AccessChange.newBuilder().setContinueKeyspace(source));
-        });
+        KeyspaceContinuation.Builder source =
+                KeyspaceContinuation.newBuilder().addAllIds(ids).addAllEarlier(afterRestore(deleted(), saved, ids));
+        change(AccessChange.newBuilder().setContinueKeyspace(source));
     }
 
     /**
@@ -208,8 +206,8 @@ public final class KeyspaceLives {
     }
 
     /** Whether the certificates of any deleted keyspace of the name are refused. */
-    public CompletableFuture<Boolean> refusesCertificates() {
-        return deleted().thenApply(lives -> !lives.stream().allMatch(DeletedKeyspace::getAccepted));
+    public boolean refusesCertificates() {
+        return !deleted().stream().allMatch(DeletedKeyspace::getAccepted);
     }
 
     /**
@@ -219,11 +217,11 @@ public final class KeyspaceLives {
      *
      * @param sourceIds empty if the source had another name, or does not record its {@linkplain #idsOf ids}
      */
-    public CompletableFuture<Boolean> mayHaveOtherOwner(KeyspaceRecord present, List<Long> sourceIds) {
+    public boolean mayHaveOtherOwner(KeyspaceRecord present, List<Long> sourceIds) {
         if (present.getState() == KeyspaceRecord.State.DELETED) {
             return keepsLaterOwner(sourceIds);
         }
-        return rules().thenApply(rules -> mayHaveOtherOwner(rules, present, sourceIds));
+        return mayHaveOtherOwner(rules(), present, sourceIds);
     }
 
     private boolean mayHaveOtherOwner(AccessRules rules, KeyspaceRecord present, List<Long> sourceIds) {
@@ -239,38 +237,37 @@ public final class KeyspaceLives {
     }
 
     /**
-     * Fails with {@code KEYSPACE_EXISTS} if a restore that leaves the users as they are would take the place of a
-     * keyspace that {@linkplain #mayHaveOtherOwner(KeyspaceRecord, List) may have another owner}. Both owners would
-     * then have access.
+     * Throws {@code KEYSPACE_EXISTS} if a restore that leaves the users as they are would take the place of a keyspace
+     * that {@linkplain #mayHaveOtherOwner(KeyspaceRecord, List) may have another owner}. Both owners would then have
+     * access.
      */
-    public CompletableFuture<?> requireSameOwner(KeyspaceRecord present, List<Long> sourceIds) {
+    public void requireSameOwner(KeyspaceRecord present, List<Long> sourceIds) {
         if (present.getState() == KeyspaceRecord.State.DELETED || sourceIds.isEmpty()) {
-            return CompletableFuture.allOf();
+            return;
         }
-        return rules().thenAccept(rules -> {
-            // An interrupted restore leaves this. Any users or grants may be those of a keyspace that it has replaced.
-            boolean isUnusedCopy = !Collections.disjoint(idsOf(present), sourceIds)
-                    && !hasUsers(rules)
-                    && KeyspaceRules.rolesInto(rules, keyspace.name()).isEmpty();
-            List<DeletedKeyspace> lives = KeyspaceRules.deleted(rules, keyspace.name());
-            // As after --keep-users or accept-certificates.
-            boolean isHandedOver = indexOfEnd(lives, sourceIds) < 0
-                    && lives.stream().anyMatch(life -> !Collections.disjoint(life.getIdsList(), sourceIds));
-            if (!isUnusedCopy && !isHandedOver && mayHaveOtherOwner(rules, present, sourceIds)) {
-                throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
-                        .sentence("The name " + keyspace.name() + " has been used again, so its keyspace may have"
-                                + " another owner than the one in the backup, who could then read the restored keys")
-                        .advice(
-                                "Restore it under another name, or run ringkv keyspace delete " + keyspace.name()
-                                        + " first. If the owner is the same, delete it with --keep-users, and restore with --same-owner")
-                        .build();
-            }
-        });
+        AccessRules rules = rules();
+        // An interrupted restore leaves this. Any users or grants may be those of a keyspace that it has replaced.
+        boolean isUnusedCopy = !Collections.disjoint(idsOf(present), sourceIds)
+                && !hasUsers(rules)
+                && KeyspaceRules.rolesInto(rules, keyspace.name()).isEmpty();
+        List<DeletedKeyspace> lives = KeyspaceRules.deleted(rules, keyspace.name());
+        // As after --keep-users or accept-certificates.
+        boolean isHandedOver = indexOfEnd(lives, sourceIds) < 0
+                && lives.stream().anyMatch(life -> !Collections.disjoint(life.getIdsList(), sourceIds));
+        if (!isUnusedCopy && !isHandedOver && mayHaveOtherOwner(rules, present, sourceIds)) {
+            throw RingKvException.builder(ErrorCode.KEYSPACE_EXISTS)
+                    .sentence("The name " + keyspace.name() + " has been used again, so its keyspace may have"
+                            + " another owner than the one in the backup, who could then read the restored keys")
+                    .advice(
+                            "Restore it under another name, or run ringkv keyspace delete " + keyspace.name()
+                                    + " first. If the owner is the same, delete it with --keep-users, and restore with --same-owner")
+                    .build();
+        }
     }
 
     /** Whether the access to the source of a load has ended here, and an unrelated keyspace has left its users. */
-    public CompletableFuture<Boolean> keepsLaterOwner(List<Long> sourceIds) {
-        return deleted().thenApply(lives -> keepsLaterOwner(lives, sourceIds));
+    public boolean keepsLaterOwner(List<Long> sourceIds) {
+        return keepsLaterOwner(deleted(), sourceIds);
     }
 
     static boolean keepsLaterOwner(List<DeletedKeyspace> lives, List<Long> ids) {
@@ -287,8 +284,8 @@ public final class KeyspaceLives {
      * keyspaces whose access has ended since. They are a reason to refuse a restore or to end a later owner's access,
      * but give no access back.
      */
-    public CompletableFuture<List<Long>> idsEndedSince(Instant backup) {
-        return deleted().thenApply(lives -> idsEndedSince(lives, backup));
+    public List<Long> idsEndedSince(Instant backup) {
+        return idsEndedSince(deleted(), backup);
     }
 
     static List<Long> idsEndedSince(List<DeletedKeyspace> lives, Instant backup) {
@@ -323,28 +320,29 @@ public final class KeyspaceLives {
     }
 
     /** Accepts or refuses the certificates of all deleted keyspaces of the name. */
-    public CompletableFuture<?> acceptCertificates(boolean accepts) {
-        return change(AccessChange.newBuilder().setAcceptCertificates(accepts));
+    public void acceptCertificates(boolean accepts) {
+        change(AccessChange.newBuilder().setAcceptCertificates(accepts));
     }
 
     /** The deleted keyspaces of the name, the latest last. */
-    public CompletableFuture<List<DeletedKeyspace>> deleted() {
-        return rules().thenApply(rules -> KeyspaceRules.deleted(rules, keyspace.name()));
+    public List<DeletedKeyspace> deleted() {
+        return KeyspaceRules.deleted(rules(), keyspace.name());
     }
 
-    private CompletableFuture<AccessRules> rules() {
+    private AccessRules rules() {
         Question question = Question.newBuilder()
                 .setAccess(AccessQuestion.newBuilder().setKeyspace(keyspace.name()))
                 .build();
-        return managers.ask(question, keyspace.timeout())
-                .thenApply(answer -> answer.getAccess().getRules());
+        return Futures.await(managers.ask(question, keyspace.timeout()))
+                .getAccess()
+                .getRules();
     }
 
-    private CompletableFuture<ChangeReply> change(AccessChange.Builder change) {
-        return managers.change(
+    private ChangeReply change(AccessChange.Builder change) {
+        return Futures.await(managers.change(
                 ChangeRequest.newBuilder()
                         .setChangeAccess(change.setName(keyspace.name()))
                         .build(),
-                keyspace.timeout());
+                keyspace.timeout()));
     }
 }

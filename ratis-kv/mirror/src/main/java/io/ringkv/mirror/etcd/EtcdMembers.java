@@ -8,7 +8,7 @@ import com.ibm.etcd.api.StatusResponse;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.ringkv.client.backup.Waits;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.mirror.plan.Verdict;
@@ -195,7 +195,7 @@ final class EtcdMembers {
 
     private static void throwIfInterrupted(StatusRuntimeException failure) {
         if (failure.getCause() instanceof InterruptedException interruption) {
-            throw Waits.interrupted(interruption);
+            throw Futures.interrupted(interruption);
         }
     }
 

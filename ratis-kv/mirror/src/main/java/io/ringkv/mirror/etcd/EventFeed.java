@@ -9,7 +9,7 @@ import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.ringkv.client.backup.Waits;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.snapshot.SnapshotHistory;
 import io.ringkv.rpc.etcd.NewWatch;
@@ -143,7 +143,7 @@ final class EventFeed implements AutoCloseable {
                     .withCause(e)
                     .asRuntimeException();
         } catch (InterruptedException e) {
-            throw Waits.interrupted(e);
+            throw Futures.interrupted(e);
         }
     }
 
