@@ -193,12 +193,12 @@ final class ClientCache {
 
     void watchDelivered(WatchBatch batch) {
         for (WatchEvent event : batch.events()) {
-            if (event instanceof WatchEvent.Put put) {
-                changed(put.entry().key(), put.entry().modRevision());
-            } else if (event instanceof WatchEvent.Delete delete) {
-                changed(delete.key(), delete.revision());
-            } else if (event instanceof WatchEvent.HistoryGone) {
-                watchEnded();
+            switch (event) {
+                case WatchEvent.Put put ->
+                    changed(put.entry().key(), put.entry().modRevision());
+                case WatchEvent.Delete delete -> changed(delete.key(), delete.revision());
+                case WatchEvent.HistoryGone _ -> watchEnded();
+                case WatchEvent.Listed _, WatchEvent.Synced _ -> {}
             }
         }
         heardUntilNanos = clock.nanos() + (batch.connected() ? BATCH_NANOS_MAX : 0);

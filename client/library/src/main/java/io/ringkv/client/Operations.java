@@ -25,6 +25,8 @@ import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.SetExpiryOp;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnWrite;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -90,12 +92,11 @@ final class Operations {
     static ByteString setExpiry(Bytes key, @Nullable Expiry expiry) {
         LimitChecks.checkKeyLength(key.size());
         SetExpiryOp.Builder operation = SetExpiryOp.newBuilder().setKey(view(key));
-        if (expiry instanceof Expiry.Leased leased) {
-            operation.setLease(leased.lease().toBytes());
-        } else if (expiry instanceof Expiry.Ttl after) {
-            operation.setTtlMillis(after.ttl().toMillis());
-        } else if (expiry instanceof Expiry.At at) {
-            operation.setDeadlineMillis(at.deadline().toEpochMilli());
+        switch (expiry) {
+            case Expiry.Leased(LeaseId lease) -> operation.setLease(lease.toBytes());
+            case Expiry.Ttl(Duration ttl) -> operation.setTtlMillis(ttl.toMillis());
+            case Expiry.At(Instant deadline) -> operation.setDeadlineMillis(deadline.toEpochMilli());
+            case null -> {}
         }
         return operation.build().toByteString();
     }
@@ -139,15 +140,14 @@ final class Operations {
     static CompareAndSetOp.Builder condition(Bytes key, Expectation expectation) {
         LimitChecks.checkKeyLength(key.size());
         CompareAndSetOp.Builder operation = CompareAndSetOp.newBuilder().setKey(view(key));
-        if (expectation instanceof Expectation.HasValue expected) {
-            LimitChecks.checkValueLength(expected.value().size());
-            operation.setExpectedValue(view(expected.value()));
-        } else if (expectation instanceof Expectation.HasRevision expected) {
-            operation.setExpectedRevision(expected.modRevision());
-        } else {
-            operation.setExpectedAbsent(true);
-        }
-        return operation;
+        return switch (expectation) {
+            case Expectation.HasValue(Bytes value) -> {
+                LimitChecks.checkValueLength(value.size());
+                yield operation.setExpectedValue(view(value));
+            }
+            case Expectation.HasRevision(long modRevision) -> operation.setExpectedRevision(modRevision);
+            case Expectation.IsAbsent _ -> operation.setExpectedAbsent(true);
+        };
     }
 
     /** Wraps the bytes without copying them. */
@@ -179,12 +179,12 @@ final class Operations {
     }
 
     static TxnWrite expiring(TxnWrite.Builder write, Expiry expiry) {
-        if (expiry instanceof Expiry.At at) {
-            return write.setDeadlineMillis(at.deadline().toEpochMilli()).build();
-        }
-        return expiry instanceof Expiry.Leased leased
-                ? write.setLease(leased.lease().toBytes()).build()
-                : write.setTtlMillis(((Expiry.Ttl) expiry).ttl().toMillis()).build();
+        return switch (expiry) {
+            case Expiry.Leased(LeaseId lease) -> write.setLease(lease.toBytes()).build();
+            case Expiry.Ttl(Duration ttl) -> write.setTtlMillis(ttl.toMillis()).build();
+            case Expiry.At(Instant deadline) ->
+                write.setDeadlineMillis(deadline.toEpochMilli()).build();
+        };
     }
 
     /** Turns a write into a TXN on one shard, which alone can carry an expiry. */

@@ -175,16 +175,22 @@ public final class Transaction {
      */
     public CompletableFuture<Void> check(Bytes key, Expectation expectation) {
         return getEntry(key, expectation instanceof Expectation.HasValue).thenAccept(entry -> {
-            if (expectation instanceof Expectation.HasValue expected) {
-                if (!entry.map(KeyValue::value).equals(Optional.of(expected.value()))) {
-                    throw failure(ErrorCode.VALUE_MISMATCH, key, "does not have the expected value");
+            switch (expectation) {
+                case Expectation.HasValue(Bytes value) -> {
+                    if (!entry.map(KeyValue::value).equals(Optional.of(value))) {
+                        throw failure(ErrorCode.VALUE_MISMATCH, key, "does not have the expected value");
+                    }
                 }
-            } else if (expectation instanceof Expectation.HasRevision expected) {
-                if (entry.map(KeyValue::modRevision).orElse(0L) != expected.modRevision()) {
-                    throw failure(ErrorCode.REVISION_MISMATCH, key, "does not have the expected revision");
+                case Expectation.HasRevision(long modRevision) -> {
+                    if (entry.map(KeyValue::modRevision).orElse(0L) != modRevision) {
+                        throw failure(ErrorCode.REVISION_MISMATCH, key, "does not have the expected revision");
+                    }
                 }
-            } else if (entry.isPresent()) {
-                throw failure(ErrorCode.KEY_EXISTS, key, "exists");
+                case Expectation.IsAbsent _ -> {
+                    if (entry.isPresent()) {
+                        throw failure(ErrorCode.KEY_EXISTS, key, "exists");
+                    }
+                }
             }
         });
     }

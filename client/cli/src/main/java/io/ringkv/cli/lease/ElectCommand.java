@@ -59,14 +59,12 @@ public final class ElectCommand extends HoldingCommand {
     private static void follow(Watch watch, Bytes key, Console console) {
         KeyValue listed = null;
         for (WatchEvent event : watch) {
-            if (event instanceof WatchEvent.Listed current) {
-                listed = current.entry();
-            } else if (event instanceof WatchEvent.Synced) {
-                print(key, listed, console);
-            } else if (event instanceof WatchEvent.Put put) {
-                print(key, put.entry(), console);
-            } else if (event instanceof WatchEvent.Delete) {
-                print(key, null, console);
+            switch (event) {
+                case WatchEvent.Listed current -> listed = current.entry();
+                case WatchEvent.Synced _ -> print(key, listed, console);
+                case WatchEvent.Put put -> print(key, put.entry(), console);
+                case WatchEvent.Delete _ -> print(key, null, console);
+                case WatchEvent.HistoryGone _ -> {}
             }
             if (console.readerGone()) {
                 return;

@@ -19,15 +19,13 @@ record Change(
         String type, Bytes key, long revision, @Nullable KeyValue entry) {
     /** Null for an event that concerns the whole watch. */
     static @Nullable Change of(WatchEvent event) {
-        if (event instanceof WatchEvent.Put put) {
-            return of("put", put.entry());
-        }
-        if (event instanceof WatchEvent.Listed listed) {
-            return of("listed", listed.entry());
-        }
-        return event instanceof WatchEvent.Delete delete
-                ? new Change(delete.expired() ? "expire" : "delete", delete.key(), delete.revision(), null)
-                : null;
+        return switch (event) {
+            case WatchEvent.Put put -> of("put", put.entry());
+            case WatchEvent.Listed listed -> of("listed", listed.entry());
+            case WatchEvent.Delete delete ->
+                new Change(delete.expired() ? "expire" : "delete", delete.key(), delete.revision(), null);
+            case WatchEvent.Synced _, WatchEvent.HistoryGone _ -> null;
+        };
     }
 
     static Change of(String type, KeyValue entry) {

@@ -90,14 +90,15 @@ record BackupChain(
     @Override
     public Iterator<Entry> records(Manifest.File file, DataFile.Readers readers) {
         Iterator<Entry> stored = readers.open(directory.resolve(file.fileName()), file.fileBytes());
-        if (base == null || file instanceof Manifest.Leased) {
+        if (base == null) {
             return stored;
         }
-        return Changes.apply(
-                file instanceof Manifest.Shard shard
-                        ? base.shardRecords(shard.range(), shard.shardTimeMillis(), readers)
-                        : base.keyspaceRecords(((Manifest.Keyspace) file).name(), readers),
-                stored);
+        return switch (file) {
+            case Manifest.Shard shard ->
+                Changes.apply(base.shardRecords(shard.range(), shard.shardTimeMillis(), readers), stored);
+            case Manifest.Keyspace keyspace -> Changes.apply(base.keyspaceRecords(keyspace.name(), readers), stored);
+            case Manifest.Leased _ -> stored;
+        };
     }
 
     @Override

@@ -97,7 +97,7 @@ public record Manifest(
      * A data file. Its digest and its data bytes are those of all records that it stands for, also in an incremental
      * backup.
      */
-    public interface File {
+    public sealed interface File {
         String fileName();
 
         long fileBytes();

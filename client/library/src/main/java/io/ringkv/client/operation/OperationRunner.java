@@ -250,16 +250,13 @@ public final class OperationRunner implements OperationAttempt.Runner {
                 RetryPolicy.afterAttempt(choice.facts(operation, route, now, inDoubt, budget.allows(now)), outcome);
         operation.doubtful = inDoubt;
         operation.noteOutcome(outcome, reply);
-        if (decision instanceof RetryDecision.Again again) {
-            retry(operation, attempt, outcome, again, now);
-        } else if (decision instanceof RetryDecision.GiveUp failure) {
-            giveUp(operation, route, failure.code(), outcome.code(), reply);
-        } else if (decision == RetryDecision.Resolve.INSTANCE) {
-            resolve(operation);
-        } else if (decision == RetryDecision.Reopen.INSTANCE) {
-            reopen(operation);
-        } else {
-            throw new IllegalStateException("decision " + decision + " after " + outcome);
+        switch (decision) {
+            case RetryDecision.Again again -> retry(operation, attempt, outcome, again, now);
+            case RetryDecision.GiveUp(ErrorCode code) -> giveUp(operation, route, code, outcome.code(), reply);
+            case RetryDecision.Resolve _ -> resolve(operation);
+            case RetryDecision.Reopen _ -> reopen(operation);
+            case RetryDecision.Finish _ ->
+                throw new IllegalStateException("decision " + decision + " after " + outcome);
         }
     }
 
