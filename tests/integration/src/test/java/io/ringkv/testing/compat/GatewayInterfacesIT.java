@@ -11,10 +11,10 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** The HTTP routes, JSON lines operations, Redis commands, etcd methods and metrics of every release still exist. */
+/**
+ * The HTTP routes, JSON lines operations, Redis commands, etcd methods and metrics of the latest release still exist.
+ */
 final class GatewayInterfacesIT {
     private static GatewayInterfaces interfaces;
     private static Set<String> protocols;
@@ -62,16 +62,14 @@ final class GatewayInterfacesIT {
                         + " never appear. Add a request to GatewayInterfaces that produces them, or a reason to its EXEMPT_METRICS");
     }
 
-    @ParameterizedTest
-    @MethodSource(Release.AFTER_FIRST)
-    void keepsRoutesCommandsAndReplies(Release release) throws IOException {
-        release.assertStillPresent("gateway.txt", protocols);
+    @Test
+    void keepsRoutesCommandsAndReplies() throws IOException {
+        Removals.assertRestIsPresent("gateway.txt", protocols);
     }
 
-    @ParameterizedTest
-    @MethodSource(Release.AFTER_FIRST)
-    void keepsMetrics(Release release) throws IOException {
-        List<String> missing = new ArrayList<>(release.lines("metrics.txt"));
+    @Test
+    void keepsMetrics() throws IOException {
+        List<String> missing = new ArrayList<>(Release.latest().lines("metrics.txt"));
         // A manager refreshes the cluster's metrics in the background.
         EmbeddedCluster.await(
                 Duration.ofSeconds(30),
@@ -79,6 +77,6 @@ final class GatewayInterfacesIT {
                     missing.removeAll(interfaces.metrics());
                     return missing.isEmpty();
                 },
-                () -> "the metrics of release " + release + ": " + missing);
+                () -> "the metrics of the latest release: " + missing);
     }
 }

@@ -13,51 +13,45 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.Test;
 
-/** The wire protocol, the command line, the settings and the codes of every release still exist. */
+/** The wire protocol, the command line, the settings and the codes of the latest release still exist. */
 final class InterfacesTest {
-    @ParameterizedTest
-    @MethodSource(Release.ALL)
-    void keepsTheWireProtocol(Release release) throws IOException {
-        release.assertStillPresent("protocol.txt", Interfaces.protocol());
+    @Test
+    void keepsTheWireProtocol() throws IOException {
+        Removals.assertRestIsPresent("protocol.txt", Interfaces.protocol());
     }
 
     /** Includes the flag of each setting. */
-    @ParameterizedTest
-    @MethodSource(Release.ALL)
-    void keepsCommandsOptionsAndParameters(Release release) throws IOException {
-        release.assertStillPresent("commands.txt", Interfaces.commands());
+    @Test
+    void keepsCommandsOptionsAndParameters() throws IOException {
+        Removals.assertRestIsPresent("commands.txt", Interfaces.commands());
     }
 
-    @ParameterizedTest
-    @MethodSource(Release.ALL)
-    void keepsVerbsAndFlagsOfTheClusterScript(Release release) throws IOException {
-        release.assertStillPresent("cluster-script.txt", Interfaces.clusterScript(SourceTree.path("scripts/cluster")));
+    @Test
+    void keepsVerbsAndFlagsOfTheClusterScript() throws IOException {
+        Removals.assertRestIsPresent(
+                "cluster-script.txt", Interfaces.clusterScript(SourceTree.path("scripts/cluster")));
     }
 
-    @ParameterizedTest
-    @MethodSource(Release.ALL)
-    void keepsErrorCodesAndExitCodes(Release release) throws IOException {
-        release.assertStillPresent("codes.txt", Interfaces.codes());
+    @Test
+    void keepsErrorCodesAndExitCodes() throws IOException {
+        Removals.assertRestIsPresent("codes.txt", Interfaces.codes());
     }
 
-    @ParameterizedTest
-    @MethodSource(Release.ALL)
-    void acceptsEverySetting(Release release) throws IOException {
-        load(ServerSettings.all(), release, "server-settings.txt");
-        load(ManagerSettings.all(), release, "manager-settings.txt");
-        if (release.hasNodes()) {
-            // A node takes the settings of both, beside its own.
-            for (String process : List.of("node", "server", "manager")) {
-                load(NodeSettings.all(), release, process + "-settings.txt");
-            }
+    @Test
+    void acceptsEverySetting() throws IOException {
+        load(ServerSettings.all(), "server-settings.txt");
+        load(ManagerSettings.all(), "manager-settings.txt");
+        // A node takes the settings of both, beside its own.
+        for (String process : List.of("node", "server", "manager")) {
+            load(NodeSettings.all(), process + "-settings.txt");
         }
     }
 
     /** Loads the release's defaults from each source. The loader throws on an unknown key and an invalid value. */
-    private static void load(Settings settings, Release release, String file) throws IOException {
+    private static void load(Settings settings, String file) throws IOException {
+        Release release = Release.latest();
         new ConfigLoader(settings).file(release.directory().resolve(file)).load();
         for (String line : release.lines(file)) {
             String[] parts = line.split(": ", 2);

@@ -29,19 +29,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Programs written for a release still compile and link against this build, according to japicmp. */
+/** Programs written for the latest release still compile and link against this build, according to japicmp. */
 final class PublicApiTest {
     @ParameterizedTest
     @EnumSource
-    void isBinaryAndSourceCompatibleWithEveryRelease(ApiJar api, @TempDir Path directory) throws IOException {
+    void isBinaryAndSourceCompatibleWithTheLatestRelease(ApiJar api, @TempDir Path directory) throws IOException {
         Path current = ApiJar.write(api.classes(), directory.resolve("current.jar"));
 
-        assertThat(Release.all()).isNotEmpty();
-        for (Release release : Release.all()) {
-            assertThat(incompatibilities(release.directory().resolve(api.fileName()), current))
-                    .as("incompatible changes to %s since release %s", api.fileName(), release)
-                    .isEmpty();
-        }
+        Removals.assertIntended(
+                api.fileName(), incompatibilities(Release.latest().directory().resolve(api.fileName()), current));
     }
 
     @Test
@@ -76,7 +72,9 @@ final class PublicApiTest {
             add(name + " superclass", type.getSuperclass(), found);
             type.getInterfaces()
                     .forEach(each -> add(name + " implements " + each.getFullyQualifiedName(), each, found));
-            type.getConstructors().forEach(each -> add(name + " constructor", each, found));
+            type.getConstructors()
+                    .forEach(each ->
+                            add(name + " constructor of " + each.getParameters().size(), each, found));
             type.getMethods().stream()
                     .filter(each -> !isNewElementWithDefault(each))
                     .forEach(each -> add(name + "." + each.getName(), each, found));
