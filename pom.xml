@@ -112,7 +112,7 @@
     <prometheus.version>1.10.0</prometheus.version>
     <protobuf.version>4.37.1</protobuf.version>
     <ratis.version>3.3.1</ratis.version>
-    <!-- Version 3.3.1 of ratis-metrics-default did not resolve. Its sources are the same in both releases. -->
+    <!-- The latest release of ratis-metrics-default that the build can resolve. Its sources equal those of 3.3.1. -->
     <ratis-metrics.version>3.3.0</ratis-metrics.version>
     <!-- The one that this release of Ratis was built with. -->
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>

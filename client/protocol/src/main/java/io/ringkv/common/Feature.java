@@ -2,12 +2,10 @@ package io.ringkv.common;
 
 /**
  * What a cluster may use only from a certain {@linkplain FeatureLevel feature level} on, in the order of those levels.
- * Code that applies a log passes the level in its state. Clients and the planner pass the cluster's active level.
+ * Code that applies a log passes the level in its state. Clients and the planner pass the cluster's active level, and
+ * only for a feature above level 7, because no lower level is served.
  */
 public enum Feature {
-    /** Transactions, history, TTLs and leases. */
-    TRANSACTIONS(2),
-
     /** Shards can be split. */
     SPLITS(2),
 
@@ -23,9 +21,6 @@ public enum Feature {
     /** An EXPIRE may name a deleted user, to end that user's sessions. */
     SESSIONS_OF_DELETED_USERS(3),
 
-    /** Lock queues. */
-    LOCK_QUEUES(3),
-
     /** Wall-clock deadlines, and TTLs below 1 s or above 365 days. */
     DEADLINES(3),
 
@@ -34,12 +29,6 @@ public enum Feature {
 
     /** Keyspaces, and rights in them. */
     KEYSPACES(3),
-
-    /** Manifests may use only a key range of a table, so that merges can work in steps. */
-    TABLE_SLICES(4),
-
-    /** Full backups are written in format 3, which release 0.3 cannot read. */
-    COMPRESSED_BACKUPS(4),
 
     /** The managers store the zones in which leaders are preferred. */
     LEADER_ZONES(4),
@@ -62,9 +51,6 @@ public enum Feature {
     /** Manifests repeat the few records that a shard cannot do without. */
     VITAL_RECORDS(5),
 
-    /** Small shards, whose snapshots are copies, take them at checkpoints too. */
-    COPIES_AT_CHECKPOINTS(5),
-
     /** An import carries the deletions of its last revision. */
     IMPORTED_DELETIONS(5),
 
@@ -76,9 +62,6 @@ public enum Feature {
 
     /** A shard records its timelines, and the newest point of an archive. */
     TIMELINES(6),
-
-    /** Backups hold the native keys that have a lease, in format 4. */
-    LEASED_KEYS_IN_BACKUPS(6),
 
     /** A keyspace can be a mirror, and a fence keeps its leases from expiring. */
     MIRRORS(6),
@@ -111,12 +94,7 @@ public enum Feature {
     KEYSPACE_LIVES(7),
 
     /** The changes of tenants' users have a share of the managers' history. */
-    TENANT_EVENTS(7),
-
-    /** The poll for a shard's idle keyspaces can ignore the busy ones. */
-    IGNORED_KEYSPACES(7),
-    /** A backup marks its reads, so that they give way to other requests. */
-    BACKGROUND_READS(7);
+    TENANT_EVENTS(7);
 
     private final int level;
 
@@ -134,17 +112,10 @@ public enum Feature {
     }
 
     /**
-     * Throws {@code OPERATION_UNSUPPORTED} unless this feature is active in the cluster.
+     * Words the refusal of a request that needs this feature.
      *
-     * @param subject what the caller has asked for, in the singular, such as "A reverse scan"
+     * @param subject what the caller has asked for, in the singular, such as "Preferring a zone"
      */
-    public void require(int clusterLevel, String subject) {
-        if (!isActive(clusterLevel)) {
-            throw refusal(clusterLevel, subject).toException();
-        }
-    }
-
-    /** The refusal of {@link #require}, for a caller that returns it or gives other advice. */
     public LevelRefusal refusal(int clusterLevel, String subject) {
         return new LevelRefusal(subject, level, "the cluster", clusterLevel);
     }

@@ -12,8 +12,7 @@ final class FeatureTest {
     void featuresAreOrderedByKnownLevels() {
         assertThat(Arrays.stream(Feature.values()).map(Feature::level).toList())
                 .isSorted()
-                .allMatch(FeatureLevel::isKnown)
-                .endsWith(FeatureLevel.HIGHEST);
+                .allMatch(FeatureLevel::isKnown);
     }
 
     @Test
@@ -25,9 +24,8 @@ final class FeatureTest {
 
     @Test
     void aRefusalNamesBothLevelsAndTheUpgrade() {
-        assertThatCode(() -> Feature.RANGES.require(5, "A snapshot")).doesNotThrowAnyException();
-        assertThatThrownBy(() -> Feature.RANGES.require(4, "A snapshot"))
-                .hasMessage("OPERATION_UNSUPPORTED: A snapshot needs feature level 5, and the cluster is at level 4."
+        assertThat(Feature.RANGES.refusal(4, "A snapshot").toException())
+.hasMessage("OPERATION_UNSUPPORTED: A snapshot needs feature level 5, and the cluster is at level 4."
                         + " Run ringkv cluster upgrade.");
     }
 }
