@@ -176,9 +176,10 @@ class LeadershipDefectsIT {
         Supplier<Optional<Thread>> waiting = () -> Thread.getAllStackTraces().keySet().stream()
                 .filter(thread -> division.getThreadGroup().equals(thread.getThreadGroup()))
                 .filter(thread -> thread.getName().contains("LeaderElection"))
-                .filter(thread ->
-                        ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId()) instanceof ThreadInfo info
-                                && info.getLockOwnerId() == holder)
+                .filter(thread -> {
+                    ThreadInfo info = ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId());
+                    return info != null && info.getLockOwnerId() == holder;
+                })
                 .findAny();
         Await.until("the election waits for the monitor", () -> waiting.get().isPresent());
         return waiting.get().orElseThrow();

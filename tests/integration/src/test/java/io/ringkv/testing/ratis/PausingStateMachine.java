@@ -1,6 +1,5 @@
 package io.ringkv.testing.ratis;
 
-import org.apache.ratis.util.LifeCycle.State;
 import io.ringkv.common.Await;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -8,6 +7,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.statemachine.impl.FileListSnapshotInfo;
+import org.apache.ratis.util.LifeCycle.State;
 import org.jspecify.annotations.Nullable;
 
 /**

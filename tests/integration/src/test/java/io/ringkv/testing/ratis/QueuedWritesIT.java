@@ -1,7 +1,5 @@
 package io.ringkv.testing.ratis;
 
-import org.apache.ratis.server.protocol.TermIndex;
-import io.ringkv.raft.workaround.RatisInternals;
 import static io.ringkv.testing.ratis.ScriptedMember.awaitResult;
 import static io.ringkv.testing.ratis.ScriptedMember.configuration;
 import static io.ringkv.testing.ratis.ScriptedMember.entry;
@@ -9,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import io.ringkv.raft.workaround.LogWriterQueue;
+import io.ringkv.raft.workaround.RatisInternals;
 import io.ringkv.testing.ratis.ScriptedMember.Peer;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
