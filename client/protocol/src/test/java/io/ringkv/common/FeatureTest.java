@@ -1,8 +1,6 @@
 package io.ringkv.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
@@ -25,7 +23,7 @@ final class FeatureTest {
     @Test
     void aRefusalNamesBothLevelsAndTheUpgrade() {
         assertThat(Feature.RANGES.refusal(4, "A snapshot").toException())
-.hasMessage("OPERATION_UNSUPPORTED: A snapshot needs feature level 5, and the cluster is at level 4."
+                .hasMessage("OPERATION_UNSUPPORTED: A snapshot needs feature level 5, and the cluster is at level 4."
                         + " Run ringkv cluster upgrade.");
     }
 }

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.ringkv.cli.keyspace.KeyspaceLoadCommand;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.mirror.MirrorCopies;
 import io.ringkv.mirror.MirrorTarget;

@@ -3,7 +3,6 @@ package io.ringkv.etcd.call;
 import io.grpc.Status;
 import io.ringkv.auth.rules.Claim;
 import io.ringkv.client.keyspace.KeyspaceLives;
-import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.keyspace.KeyspaceReads;
 import io.ringkv.process.tls.PeerIdentity;

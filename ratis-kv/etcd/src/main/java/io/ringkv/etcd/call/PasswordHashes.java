@@ -3,7 +3,6 @@ package io.ringkv.etcd.call;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.ringkv.auth.AccessControl;
-import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.PasswordHash;
 import io.ringkv.rpc.support.Passwords;

@@ -2,6 +2,7 @@ package io.ringkv.testing.barrier;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.rpc.AddVoter;
 import io.ringkv.rpc.CleanReplica;
 import io.ringkv.rpc.FenceShard;
@@ -142,7 +143,7 @@ class MovedShardIT {
                         .setTermFloor(servers.server(LEADER).term())
                         .setRange(TokenRange.newBuilder().setStartExclusive(-1).setEndInclusive(-1))
                         .setRangeEpoch(1)
-                        .setLevel(1))
+                        .setLevel(FeatureLevel.HIGHEST))
                 .build();
         repeat(
                 number,

@@ -1,6 +1,7 @@
 package io.ringkv.testing.barrier;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
@@ -117,7 +118,7 @@ final class ShardServers implements AutoCloseable {
         CreateReplica.Builder create = CreateReplica.newBuilder()
                 .setRange(TokenRange.newBuilder().setStartExclusive(-1).setEndInclusive(-1))
                 .setRangeEpoch(1)
-                .setLevel(1);
+                .setLevel(FeatureLevel.HIGHEST);
         List<ShardServer> first = servers.subList(0, voters);
         first.forEach(server -> create.addVoters(raftAddress(server)));
         Instruction creation = instruction().setCreate(create).build();

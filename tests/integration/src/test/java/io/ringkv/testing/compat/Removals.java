@@ -16,6 +16,8 @@ final class Removals {
      * By file of the baseline, regular expressions for its lines. For an API jar, they match the findings of japicmp.
      */
     private static final Map<String, List<String>> INTENDED = Map.of(
+            "commands.txt",
+            List.of(".* --door-[a-z-]+=VALUE"),
             "cluster-script.txt",
             List.of("mend"),
             ApiJar.CLIENT.fileName(),

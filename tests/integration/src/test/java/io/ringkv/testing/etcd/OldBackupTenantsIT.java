@@ -4,36 +4,32 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.hash.Hashing;
 import io.ringkv.client.Keyspaces;
-import io.ringkv.client.backup.BackupWriter;
-import io.ringkv.client.backup.Progress;
-import io.ringkv.client.backup.Shards;
-import io.ringkv.common.Feature;
-import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.DeletedKeyspace;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** No access outlives its keyspace through a backup from below feature level 7. */
 final class OldBackupTenantsIT extends TenantsWithCertificates {
 
-    private void backUpAtLevel6(Path backup) {
-        ShardMap map = Shards.of(cluster.client()).map();
-        ShardMap earlier = new ShardMap(
-                map.cluster(),
-                map.ringEpoch(),
-                map.replicationFactor(),
-                map.shards(),
-                map.servers(),
-                map.managers(),
-                Feature.LINEAGES.level() - 1);
-        BackupWriter.write(shardsWith(Map.of("map", earlier)), backup, null, PortClient.WAIT, Progress.NONE);
+    private void backUpAtLevel6(Path backup) throws IOException {
+        run("backup create " + backup);
+        Path manifest = backup.resolve("manifest");
+        String body = Files.readString(manifest)
+                .replace("ringkv-backup 5", "ringkv-backup 3")
+                .replaceFirst("(?m)^level .*", "level 6")
+                .replaceAll("(?m)^(record|checksum) .*\n", "");
+        Files.writeString(
+                manifest, body + "checksum " + Hashing.sha256().hashString(body, StandardCharsets.UTF_8) + "\n");
     }
 
     @Test
-    void aBackupWithoutALineageIsNotRestoredForALaterOwner(@TempDir Path backup) {
+    void aBackupWithoutALineageIsNotRestoredForALaterOwner(@TempDir Path backup) throws IOException {
         create("forge");
         issue("forge/root").put("owner", "first");
         backUpAtLevel6(backup);
@@ -48,7 +44,7 @@ final class OldBackupTenantsIT extends TenantsWithCertificates {
     }
 
     @Test
-    void aBackupWithoutALineageEndsTheAccessOfALaterOwnerWhoseUsersItReplaces(@TempDir Path backup) {
+    void aBackupWithoutALineageEndsTheAccessOfALaterOwnerWhoseUsersItReplaces(@TempDir Path backup) throws IOException {
         create("quarry");
         backUpAtLevel6(backup);
         run("keyspace delete quarry --yes");
@@ -62,7 +58,7 @@ final class OldBackupTenantsIT extends TenantsWithCertificates {
     }
 
     @Test
-    void aBackupWithoutALineageContinuesNoKeyspace(@TempDir Path backup) {
+    void aBackupWithoutALineageContinuesNoKeyspace(@TempDir Path backup) throws IOException {
         create("mill");
         backUpAtLevel6(backup);
         deleteUnrecorded("mill");
