@@ -2,6 +2,7 @@ package io.ringkv.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
@@ -145,7 +146,7 @@ class ClusterControllerTest extends LeadingManager {
         lead(Clusters.bootstrapRecord(2, 4, 2));
         join(1);
         ServerAddresses same = Clusters.addresses(1);
-        propose(new RegisterServer(id(2), "", same, "", "1", 1));
+        propose(new RegisterServer(id(2), "", same, "", "1", FeatureLevel.HIGHEST));
         server(2).beat();
         assertThat(log.state().isPlaced()).isFalse();
         assertThat(controller.notices()).singleElement().asString().contains("both report the address");

@@ -2,6 +2,7 @@ package io.ringkv.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.Seeds;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
@@ -95,7 +96,7 @@ class ControlSimulationTest {
                 server.leads.replaceAll((shard, leads) -> false);
             }
             if (random.nextInt(4) == 0) {
-                group.request(Clusters.register(server.number));
+                group.request(Clusters.register(server.number, FeatureLevel.HIGHEST));
             }
         }
 
@@ -103,7 +104,7 @@ class ControlSimulationTest {
             if (!troubled) {
                 servers.forEach(server -> {
                     if (group.state().stateOf(server.id()) == null) {
-                        group.request(Clusters.register(server.number));
+                        group.request(Clusters.register(server.number, FeatureLevel.HIGHEST));
                     }
                 });
             }

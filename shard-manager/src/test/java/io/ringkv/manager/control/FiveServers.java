@@ -1,5 +1,6 @@
 package io.ringkv.manager.control;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ServerState;
@@ -10,12 +11,15 @@ import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterCommand;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
+import io.ringkv.manager.state.command.ActivateLevel;
 import io.ringkv.manager.state.command.CreateCluster;
+import io.ringkv.manager.state.command.RaiseLevel;
 import io.ringkv.manager.state.command.server.MarkServer;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.ServerSuspicion;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -52,11 +56,17 @@ public abstract class FiveServers {
         log.leadIn(TERM, SELF);
         propose(new CreateCluster(bootstrapRecord), 0);
         for (int number = 1; number <= SERVERS; number++) {
-            propose(Clusters.register(number), 0);
+            propose(Clusters.register(number, FeatureLevel.HIGHEST), 0);
             propose(new MarkServer(Clusters.server(number), ServerState.JOINING, ServerState.ACTIVE), TERM);
         }
         if (placed) {
             propose(Clusters.place(bootstrapRecord.settings()), TERM);
+            propose(
+                    new RaiseLevel(
+                            FeatureLevel.HIGHEST,
+                            List.copyOf(log.state().managers().memberIds())),
+                    TERM);
+            propose(new ActivateLevel(FeatureLevel.HIGHEST), TERM);
         }
         controller = new ClusterController(
                 TERM,

@@ -18,7 +18,6 @@ import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.command.CreateCluster;
-import io.ringkv.manager.state.command.server.RegisterServer;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.DigestAt;
@@ -84,7 +83,7 @@ abstract class LeadingManager {
     }
 
     void register(int number, int levelHighest) {
-        propose(new RegisterServer(id(number), "", Clusters.addresses(number), "", "1.0", levelHighest));
+        propose(Clusters.register(number, levelHighest));
     }
 
     void managersSupport(int level, int... numbers) {

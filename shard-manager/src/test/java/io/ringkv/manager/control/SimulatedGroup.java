@@ -1,5 +1,6 @@
 package io.ringkv.manager.control;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
@@ -149,6 +150,9 @@ final class SimulatedGroup {
                     Runnable::run,
                     new ShardMapPublisher(),
                     () -> new GroupId(new UUID(random.nextLong(), random.nextLong() | 1)));
+            for (Member member : members) {
+                controller.upgrade().managers().supports(member.id, FeatureLevel.HIGHEST);
+            }
         }
 
         void catchUp() {

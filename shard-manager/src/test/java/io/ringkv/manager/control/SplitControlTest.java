@@ -203,6 +203,7 @@ class SplitControlTest extends LeadingManager {
     @Test
     void namesTheLimitThatPreventsASplit() {
         start(true);
+        set(SetAutoSplit.newBuilder().setSize("256MiB"));
         server(3).allowsReplicas(2);
         edit(1, report -> report.setDataBytes(2_000 * MIB));
         pass(20);
@@ -261,6 +262,7 @@ class SplitControlTest extends LeadingManager {
     @Test
     void countsTheChildsHalfOnceAndStopsSplittingAHashTag() {
         start(true);
+        set(SetAutoSplit.newBuilder().setSize("256MiB"));
         edit(1, report -> report.setKeys(100).setDataBytes(400 * MIB));
         applySplit(7);
         createChild(report -> report.setKeys(30).setDataBytes(10 * MIB));

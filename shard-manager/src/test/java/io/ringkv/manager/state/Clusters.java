@@ -66,7 +66,11 @@ public final class Clusters {
     }
 
     public static RegisterServer register(int number) {
-        return new RegisterServer(server(number), "", addresses(number), "", "1.0", 1);
+        return register(number, 1);
+    }
+
+    public static RegisterServer register(int number, int levelHighest) {
+        return new RegisterServer(server(number), "", addresses(number), "", "1.0", levelHighest);
     }
 
     /** A valid placement on the servers 1 to n in turn. */

@@ -144,7 +144,7 @@ final class EndpointRotation {
     RingKvException explain() {
         for (RingKvException problem : problems.values()) {
             if (problem.code() == ErrorCode.WRONG_CLUSTER
-                    || problem.code() == ErrorCode.OPERATION_UNSUPPORTED
+                    || (problem.code() == ErrorCode.OPERATION_UNSUPPORTED && !FailureStatus.isOtherProtocol(problem))
                     || (!reachedWithoutMap && FailureStatus.isTlsMismatch(problem))) {
                 return problem;
             }

@@ -37,7 +37,8 @@ class OpcodeTest {
                 List.of(10, 11, 12, 39, 40, 41, 93, 96, 97, 98),
                 List.of(),
                 List.of(13, 42),
-                List.of(43));
+                List.of(43),
+                List.of());
 
         assertThat(IntStream.range(FeatureLevel.LOWEST, FeatureLevel.HIGHEST).mapToObj(OpcodeTest::numbersOfLevel))
                 .as("the operations of each level below the highest; add a list when a level is released")

@@ -1,5 +1,6 @@
 package io.ringkv.server.fake;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -56,7 +57,8 @@ public final class FakeReplica implements ShardReplica {
     }
 
     private ShardMeta meta(int number, TokenRange range) {
-        return new ShardMeta(new ShardId(number), group, incarnation, range, 1, 1, 0, 0, 0, 1, false, 0);
+        return new ShardMeta(
+                new ShardId(number), group, incarnation, range, 1, 1, 0, 0, 0, FeatureLevel.HIGHEST, false, 0);
     }
 
     /** Closes the replica and reopens it: it has not applied anything again yet. */

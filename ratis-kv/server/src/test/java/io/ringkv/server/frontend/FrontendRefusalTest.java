@@ -9,6 +9,7 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
@@ -97,6 +98,23 @@ class FrontendRefusalTest {
         assertThat(write.getNewerRecord().getShard()).isEqualTo(2);
         assertThat(read.getNewerRecord().getShard()).isEqualTo(2);
         assertThat(frontend.execute(get(inside).build()).getCode()).isEqualTo(ErrorCode.KEY_NOT_FOUND.number());
+    }
+
+    @Test
+    void servesNothingUntilTheShardIsMigrated() {
+        frontend.replica.state().setLevel(Migration.LEVEL - 1);
+
+        assertThat(List.of(
+                        frontend.execute(put().build()),
+                        frontend.execute(get(new byte[] {1}).build())))
+                .allSatisfy(reply -> {
+                    assertRefused(reply, ErrorCode.UNAVAILABLE);
+                    assertThat(reply.getMessage()).contains("is being migrated");
+                });
+
+        frontend.replica.state().setLevel(Migration.LEVEL);
+
+        assertThat(frontend.execute(get(new byte[] {1}).build()).getCode()).isEqualTo(ErrorCode.KEY_NOT_FOUND.number());
     }
 
     @Test
@@ -346,7 +364,8 @@ class FrontendRefusalTest {
 
     private ShardMeta withRange(TokenRange range) {
         ShardMeta old = Objects.requireNonNull(frontend.replica.state().meta());
-        return new ShardMeta(old.shard(), old.lineage(), old.incarnation(), range, 2, 1, 0, 0, 0, 1, false, 0);
+        return new ShardMeta(
+                old.shard(), old.lineage(), old.incarnation(), range, 2, 1, 0, 0, 0, old.level(), false, 0);
     }
 
     private ShardMap mapOfTwoShards() {

@@ -186,21 +186,12 @@ class MalformedRequestsTest {
     }
 
     static Stream<Arguments> wrongIdempotentWrites() {
-        return Stream.of(
-                refused(
-                        ErrorCode.OPERATION_UNSUPPORTED,
-                        "needs feature level 2",
-                        write(
-                                OperationType.OPERATION_TYPE_IDEMPOTENT,
-                                IdempotentOp.newBuilder()
-                                        .setBatch(batchOf(1, 1))
-                                        .setKeyDigest(ByteString.copyFrom(new byte[16])))),
-                refused(
-                        ErrorCode.INVALID_ARGUMENT,
-                        "key digest of 16 bytes",
-                        write(
-                                OperationType.OPERATION_TYPE_IDEMPOTENT,
-                                IdempotentOp.newBuilder().setBatch(batchOf(1, 1)))));
+        return Stream.of(refused(
+                ErrorCode.INVALID_ARGUMENT,
+                "key digest of 16 bytes",
+                write(
+                        OperationType.OPERATION_TYPE_IDEMPOTENT,
+                        IdempotentOp.newBuilder().setBatch(batchOf(1, 1)))));
     }
 
     @ParameterizedTest(name = "{0}: {1}")

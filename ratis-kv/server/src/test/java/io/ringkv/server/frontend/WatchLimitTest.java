@@ -27,7 +27,6 @@ class WatchLimitTest {
 
     @Test
     void refusesWatchesBeyondTheLimitAndAdmitsAsManyAgainAfterTheyWereAnswered() {
-        frontend.replica.state().setLevel(2);
         TestStream stream = frontend.stream();
 
         for (int revision = 0; revision < 2; revision++) {
