@@ -116,20 +116,13 @@ public final class AccessDistribution {
     /** Makes a change, and briefly waits for the servers, so that the caller's next request normally sees it. */
     CompletionStage<ChangeReply> change(ChangeRequest request, boolean isEncrypted) {
         AccessChange change = request.getChangeAccess();
-        if (isOutdated(request)) {
-            return CompletableFuture.failedFuture(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                    .sentence("The client changes the users of keyspace " + change.getName()
-                            + " without recording the deletion of a keyspace of that name, so the users are unchanged")
-                    .advice("Upgrade the client, and try again")
-                    .build());
-        }
         // Only the leader hears the servers; any other manager is refused at once.
         boolean waitsBefore = (change.getSetEnabled() || change.getSetProtected()) && !versionsByServer.isEmpty();
         Policy atArrival = state.get().access();
         // No server enforces a ticket.
         long afterMillis = change.hasSetTicket() ? 0 : AFTER_MILLIS;
         return awaitServers(waitsBefore ? BEFORE_MILLIS : 0)
-                .thenCompose(_ -> control.change(request, present -> command(change, atArrival, present)))
+                .thenCompose(_ -> control.change(request, present -> command(request, atArrival, present)))
                 .thenApply(reply -> reply.toBuilder()
                         .setAccessVersion(state.get().access().version())
                         .build())
@@ -146,7 +139,15 @@ public final class AccessDistribution {
         return change.hasDeleteKeyspace() || (change.hasSetRoot() && !request.getHasEndedFormer());
     }
 
-    private ChangeAccess command(AccessChange change, Policy atArrival, ClusterState present) {
+    private ChangeAccess command(ChangeRequest request, Policy atArrival, ClusterState present) {
+        AccessChange change = request.getChangeAccess();
+        if (isOutdated(request)) {
+            throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                    .sentence("The client changes the users of keyspace " + change.getName()
+                            + " without recording the deletion of a keyspace of that name, so the users are unchanged")
+                    .advice("Upgrade the client, and try again")
+                    .build();
+        }
         long floor = servers(present).mapToLong(this::versionOf).max().orElse(0);
         boolean hasSecret = !present.access().memberSecret().isEmpty();
         ChangeAccess command = new ChangeAccess(

@@ -32,8 +32,14 @@ import org.jspecify.annotations.Nullable;
  * would refuse the requests of every shard that it leads, and could not migrate the cluster.
  */
 public final class OlderClusterCheck {
-    /** How long a peer has to answer, and the pause between two checks of a running process. */
+    /** The pause between two checks of a running process, and how long a peer has to answer. */
     private static final long WAIT_MILLIS = 3_000;
+
+    /**
+     * The same before a process opens old data, which cannot be undone. A cold JVM may need seconds for its first call,
+     * whereas an absent peer fails at once or with the connect timeout.
+     */
+    private static final long OLD_DATA_WAIT_MILLIS = 30_000;
 
     /** A few answers are enough, and a large cluster must not delay the start. */
     private static final int PEERS_MAX = 32;
@@ -64,8 +70,9 @@ public final class OlderClusterCheck {
             return;
         }
         try (EventLoops loops = EventLoops.start(1, "migration-check")) {
+            long waitMillis = format == 0 ? WAIT_MILLIS : OLD_DATA_WAIT_MILLIS;
             Answer older =
-                    findOlder(ask(peers, cluster, ProcessTls.forCommand(tls).outgoing(loops)), 1);
+                    findOlder(ask(peers, cluster, ProcessTls.forCommand(tls).outgoing(loops), waitMillis), 1);
             if (older != null) {
                 throw refusal(older).reason("This process has changed nothing").build();
             }
@@ -87,7 +94,7 @@ public final class OlderClusterCheck {
                     List<String> managers = map.managers().stream()
                             .map(ManagerRecord::clientAddress)
                             .toList();
-                    Answer older = findOlder(ask(managers, map.cluster(), loops), managers.size() / 2 + 1);
+                    Answer older = findOlder(ask(managers, map.cluster(), loops, WAIT_MILLIS), managers.size() / 2 + 1);
                     if (older != null) {
                         fail.accept(refusal(older).build());
                     }
@@ -111,7 +118,8 @@ public final class OlderClusterCheck {
                 ErrorCode.SAFETY_REFUSED, "The member at " + older.address(), older.level());
     }
 
-    private static List<Answer> ask(List<String> peers, @Nullable ClusterId cluster, EventLoops loops) {
+    private static List<Answer> ask(
+            List<String> peers, @Nullable ClusterId cluster, EventLoops loops, long waitMillis) {
         GetShardMapRequest.Builder builder = GetShardMapRequest.newBuilder();
         if (cluster != null) {
             builder.setClusterId(IdMessages.toBytes(cluster));
@@ -120,16 +128,16 @@ public final class OlderClusterCheck {
         return peers.stream()
                 .distinct()
                 .limit(PEERS_MAX)
-                .gather(Gatherers.mapConcurrent(PEERS_MAX, peer -> ask(peer, request, loops)))
+                .gather(Gatherers.mapConcurrent(PEERS_MAX, peer -> ask(peer, request, loops, waitMillis)))
                 .flatMap(Optional::stream)
                 .toList();
     }
 
-    private static Optional<Answer> ask(String peer, GetShardMapRequest request, EventLoops loops) {
+    private static Optional<Answer> ask(String peer, GetShardMapRequest request, EventLoops loops, long waitMillis) {
         ManagedChannel channel = Channels.open(HostPort.parse(peer), loops, loops.group());
         try {
             GetShardMapReply reply = ClusterGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(WAIT_MILLIS, TimeUnit.MILLISECONDS)
+                    .withDeadlineAfter(waitMillis, TimeUnit.MILLISECONDS)
                     .getShardMap(request);
             ShardMap map = ShardMapMessages.fromMessage(reply.getShardMap());
             return map.shards().isEmpty()

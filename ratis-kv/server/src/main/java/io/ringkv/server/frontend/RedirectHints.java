@@ -66,4 +66,9 @@ public final class RedirectHints {
         ShardMap map = source.shardMap();
         return map != null && shard >= 1 && map.shard(new ShardId(shard)) != null;
     }
+
+    /** This server's shard map; null until the first one arrives. */
+    public @Nullable ShardMap shardMap() {
+        return source.shardMap();
+    }
 }

@@ -16,7 +16,6 @@ import io.ringkv.common.file.SortedSpool;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.limit.Limits;
-import io.ringkv.common.migration.Migration;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
@@ -183,8 +182,6 @@ public final class ServerProcess implements AutoCloseable {
         this.clientListener = runtime.listenForClients(ports.client(), CLIENT_MESSAGE_BYTES_MAX);
         this.listeningSinceNanos = clock.nanos();
         Listener peerListener = runtime.listenForPeers(ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops);
-        // While the stores replay an old log, they write manifests that older releases would misread.
-        directory.requireLevel(Migration.LEVEL);
         this.storage =
                 new ServerStorage(config, parts, runtime, ports.raft(), admission.pressure(), this::fail, closing);
         this.disk = storage.disk();

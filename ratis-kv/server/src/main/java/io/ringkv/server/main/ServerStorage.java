@@ -5,6 +5,7 @@ import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.member.ProcessRuntime;
 import io.ringkv.metrics.Samples;
@@ -67,6 +68,8 @@ final class ServerStorage {
             CpuPressure pressure,
             Consumer<RingKvException> fail,
             CloseStack closing) {
+        // While the stores replay an old log, they write manifests that older releases would misread.
+        runtime.directory().requireLevel(Migration.LEVEL);
         this.config = config;
         this.runtime = runtime;
         this.closing = closing;

@@ -21,6 +21,7 @@ import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.GetOp;
+import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.MultiGetOp;
 import io.ringkv.rpc.OpenOp;
 import io.ringkv.rpc.OperationType;
@@ -115,6 +116,21 @@ class FrontendRefusalTest {
         frontend.replica.state().setLevel(Migration.LEVEL);
 
         assertThat(frontend.execute(get(new byte[] {1}).build()).getCode()).isEqualTo(ErrorCode.KEY_NOT_FOUND.number());
+    }
+
+    @Test
+    void aMigratedShardDeletesNoKeyspaceWhileTheManagersCannotDeleteItsUsers() {
+        // That map is at level 1.
+        frontend.shardMap.set(mapOfTwoShards());
+        KeyspaceAdminOp.Builder delete =
+                KeyspaceAdminOp.newBuilder().setName("shop").setId(1).setDelete(true);
+
+        Reply reply = frontend.execute(put().setType(OperationType.OPERATION_TYPE_KEYSPACE_ADMIN)
+                .setBody(delete.build().toByteString())
+                .build());
+
+        assertRefused(reply, ErrorCode.UNAVAILABLE);
+        assertThat(reply.getMessage()).contains("The cluster is being migrated");
     }
 
     @Test

@@ -55,7 +55,7 @@ public final class MigrationSteps {
                         "",
                         ServerAddresses.of(record),
                         record.zone(),
-                        server.version() + MARK,
+                        marked(server.version()),
                         Migration.LEVEL);
             }
         }
@@ -65,6 +65,11 @@ public final class MigrationSteps {
                 Stream.concat(state.managers().members().stream(), state.managers().standbys().stream())
                         .map(ManagerRecord::id)
                         .toList());
+    }
+
+    /** A version has the form {@code VERSION+COMMIT}, or lacks the commit. */
+    private static String marked(String version) {
+        return version.replaceFirst("(?=\\+|$)", MARK);
     }
 
     /** Release 0.7 supports the level too, but its operator decides when to raise it. */
@@ -79,7 +84,7 @@ public final class MigrationSteps {
 
     /** Whether the cluster was raised without this server, which has not registered since. */
     public static boolean hasMissedRaise(ClusterState state, RegisteredServer server) {
-        return !Migration.isPending(state.level()) && server.version().endsWith(MARK);
+        return !Migration.isPending(state.level()) && server.version().contains(MARK);
     }
 
     /** Whether the shard's leader may be told to raise it to the cluster's level. */

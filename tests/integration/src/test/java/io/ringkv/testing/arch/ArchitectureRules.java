@@ -79,7 +79,7 @@ final class ArchitectureRules {
     private static final List<String> MAY_AWAIT_MIGRATION = List.of(
             "common.health.ClusterHealth",
             "client.route.MapSubscription",
-            "server.main.ServerProcess",
+            "server.main.ServerStorage",
             "server.restore.StagingService",
             "server.upkeep.ShardUpkeep",
             "manager.control.upgrade.UpgradeController",

@@ -101,44 +101,7 @@ final class MigrationIT {
                                 .toString());
         try (StoredMembers members = new StoredMembers(options, endpoints, parts);
                 RingKvClient client = RingKvClient.connect(ClientOptions.of(endpoints))) {
-            // The members replay their logs.
-            members.start(present);
-            members.kill(present);
-
-            members.start(present);
-            await(
-                    "the managers' raise",
-                    () -> members.managers().allMatch(each -> each.state().level() == Migration.LEVEL));
-            await("a complete map", () -> state.containsAll(shardsIn(client)));
-            Collection<String> keys = StoredData.keyOnEachShard(client.blocking(), "probe");
-            keys.forEach(key -> awaitRefusal(client, key));
-            assertThat(ClusterHealth.of(client.blocking().status(LongTimeouts.READ))
-                            .whyNotReady())
-                    .isNotNull();
-            members.kill(present);
-
-            lastShardToRaise = 1;
-            members.start(present);
-            for (String key : keys) {
-                if (client.blocking().locate(Bytes.utf8(key)).shard().id().value() == 1) {
-                    assertThat(client.blocking().get(key, LongTimeouts.READ).entry())
-                            .isEmpty();
-                } else {
-                    awaitRefusal(client, key);
-                }
-            }
-            members.kill(present);
-
-            lastShardToRaise = Integer.MAX_VALUE;
-            members.start(present);
-            await(
-                    "the raise of a replica of each shard",
-                    () -> migratedReplicas(members)
-                                    .map(ReplicaReport::getShard)
-                                    .distinct()
-                                    .count()
-                            == keys.size());
-            members.kill(present);
+            Collection<String> keys = killAtEachStep(members, present, client, state);
 
             members.start(present);
             await(
@@ -162,6 +125,50 @@ final class MigrationIT {
         try (Stream<Path> files = Files.walk(directory)) {
             assertThat(files.map(Path::toString)).noneMatch(file -> file.matches(".*\\.damaged|.*/quarantine/[^/]+"));
         }
+    }
+
+    /** Ends with all members killed, and a replica of each shard migrated. Returns a key on each shard. */
+    private Collection<String> killAtEachStep(
+            StoredMembers members, List<String> present, RingKvClient client, List<String> state) {
+        // The members replay their logs.
+        members.start(present);
+        members.kill(present);
+
+        members.start(present);
+        await(
+                "the managers' raise",
+                () -> members.managers().allMatch(each -> each.state().level() == Migration.LEVEL));
+        await("a complete map", () -> state.containsAll(shardsIn(client)));
+        Collection<String> keys = StoredData.keyOnEachShard(client.blocking(), "probe");
+        keys.forEach(key -> awaitRefusal(client, key));
+        assertThat(ClusterHealth.of(client.blocking().status(LongTimeouts.READ)).whyNotReady())
+                .isNotNull();
+        members.kill(present);
+
+        lastShardToRaise = 1;
+        members.start(present);
+        for (String key : keys) {
+            if (client.blocking().locate(Bytes.utf8(key)).shard().id().value() == 1) {
+                assertThat(client.blocking().get(key, LongTimeouts.READ).entry())
+                        .isEmpty();
+            } else {
+                awaitRefusal(client, key);
+            }
+        }
+        members.kill(present);
+
+        lastShardToRaise = Integer.MAX_VALUE;
+        members.start(present);
+        await(
+                "the raise of a replica of each shard",
+                () -> migratedReplicas(members)
+                                .map(ReplicaReport::getShard)
+                                .distinct()
+                                .count()
+                        == keys.size());
+        members.kill(present);
+
+        return keys;
     }
 
     private static void awaitRefusal(RingKvClient client, String key) {

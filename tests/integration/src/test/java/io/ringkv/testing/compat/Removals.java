@@ -39,6 +39,7 @@ final class Removals {
                     removed("WriteOptions constructor of 2")),
             ApiJar.TESTING.fileName(),
             List.of(
+                    removed("JsonReader.*"),
                     removed("EmbeddedCluster.mend"),
                     removed("EmbeddedClusterOptions constructor of 8"),
                     removed("EmbeddedClusterOptions constructor of 9"),

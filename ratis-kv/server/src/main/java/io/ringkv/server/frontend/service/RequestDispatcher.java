@@ -211,7 +211,7 @@ final class RequestDispatcher {
         try {
             refusal = logType == Opcode.GRANT ? checkLeaseShare(replica, rights) : checkClock(body.parsed(), replica);
             refusal = refusal == null ? checkSessions(exchange, logType, replica, rights) : refusal;
-            refusal = refusal == null ? OutdatedWrites.check(body.parsed()) : refusal;
+            refusal = refusal == null ? checkForm(body.parsed()) : refusal;
         } catch (EngineClosedException e) {
             return ReadExecutor.notServing(replica);
         }
@@ -237,6 +237,13 @@ final class RequestDispatcher {
                 exchange,
                 body,
                 new WriteRequest(exchange, operation, body, batchers.of(replica), leases, context)::start);
+    }
+
+    private @Nullable Refusal checkForm(@Nullable MessageBody body) {
+        Refusal outdated = OutdatedWrites.check(body);
+        Refusal early = MigrationGate.checkWrite(
+                body, outdated != null, context.records().shardMap());
+        return early == null ? outdated : early;
     }
 
     private @Nullable Refusal checkSessions(Exchange exchange, Opcode type, ShardReplica replica, Rights rights) {
