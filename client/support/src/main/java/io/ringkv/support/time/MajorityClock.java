@@ -32,8 +32,8 @@ public final class MajorityClock implements InstantSource {
     private final InstantSource own;
     private final NanoClock monotonic;
 
-    /** Each peer's time of day minus the monotonic clock; empty for a release that does not send it. */
-    private final Map<ServerId, OptionalLong> readings = new HashMap<>();
+    /** Each peer's time of day minus the monotonic clock. */
+    private final Map<ServerId, Long> readings = new HashMap<>();
 
     private final Set<ServerId> unreachable = new HashSet<>();
     private Set<ServerId> peers = Set.of();
@@ -86,16 +86,14 @@ public final class MajorityClock implements InstantSource {
     /**
      * Takes a peer's answer, unless it was too slow to be precise.
      *
-     * @param peerMillis its own time of day; 0 if it has sent none
+     * @param peerMillis its own time of day
      * @param sentNanos when it was asked, by the monotonic clock
      */
     public synchronized void answered(ServerId peer, long peerMillis, long sentNanos) {
         long sentMillis = TimeUnit.NANOSECONDS.toMillis(sentNanos);
         long errorMillis = (monotonicMillis() - sentMillis) / 2;
         if (peers.contains(peer) && errorMillis <= TOLERANCE_MILLIS) {
-            readings.put(
-                    peer,
-                    peerMillis == 0 ? OptionalLong.empty() : OptionalLong.of(peerMillis - sentMillis - errorMillis));
+            readings.put(peer, peerMillis - sentMillis - errorMillis);
             unreachable.remove(peer);
             count();
         }
@@ -109,10 +107,8 @@ public final class MajorityClock implements InstantSource {
     }
 
     private void count() {
-        long[] offsets = readings.values().stream()
-                .flatMapToLong(OptionalLong::stream)
-                .sorted()
-                .toArray();
+        long[] offsets =
+                readings.values().stream().mapToLong(Long::longValue).sorted().toArray();
         int known = offsets.length + 1;
         int awaited = peers.size() - readings.size() - unreachable.size();
         int majority = (known + awaited) / 2 + 1;

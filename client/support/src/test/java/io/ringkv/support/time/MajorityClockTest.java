@@ -83,13 +83,12 @@ class MajorityClockTest {
     }
 
     @Test
-    void aSlowAnswerIsIgnoredAndAnEarlierReleaseAbstains() {
-        clock.answered(B, 0, nanos());
+    void aSlowAnswerIsIgnored() {
         now += 3_000;
         clock.answered(A, now, 0);
         assertThat(clock.agreedMillis()).isEmpty();
 
-        clock.answered(A, 0, nanos());
+        clock.answered(A, now, nanos());
         assertThat(clock.agreedMillis()).hasValue(now);
     }
 }

@@ -85,8 +85,7 @@ public final class TermConfirmationService extends PeerGrpc.PeerImplBase {
             onProbe.accept(new ServerId(request.getAskingServerId()));
         }
         if (request.getGroupsCount() == 0) {
-            // Also before this server has joined: without a time it would count as an earlier release, and the asking
-            // server's clock would decide alone.
+            // Also before this server has joined, because the asking server counts every answer as a clock.
             reply.setWallMillis(wallClock.millis()).setJvmUptimeMillis(Warmth.ownUptimeMillis());
         }
         return reply.build();

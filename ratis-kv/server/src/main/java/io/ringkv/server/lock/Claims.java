@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The claims on one shard. A claim is a place in the {@link KeyLockQueue} that a transaction keeps while it reads and
- * commits. A transaction of release 0.2, or one that its caller repeats by hand, cannot ask for one, so the leader
- * makes a claim for it if it keeps losing. Thread-safe.
+ * commits. A transaction that its caller repeats by hand cannot ask for one, so the leader makes a claim for it if it
+ * keeps losing. Thread-safe.
  */
 public final class Claims {
     /** A transaction counts as starving when it has met conflicts for this long, with no gap of {@link #GAP_NANOS}. */
@@ -20,7 +20,7 @@ public final class Claims {
 
     private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** Two attempts of a client of release 0.2, which pauses up to 200 ms before each. */
+    /** Two attempts of a caller that pauses up to 200 ms before each. */
     private static final long UNASKED_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final int LOSERS_MAX = 1_000;

@@ -174,11 +174,7 @@ public final class LeaderHandicaps {
     private long uptimeMillis(ServerId server) {
         HeartbeatRequest heartbeat = heartbeats.latest(server);
         Vitals vitals = heartbeat == null ? Vitals.getDefaultInstance() : heartbeat.getVitals();
-        if (vitals.hasJvmUptimeMillis()) {
-            return vitals.getJvmUptimeMillis();
-        }
-        // Release 0.6 tells only the uptime of its server, which is nearly the same.
-        return vitals.hasTraffic() ? vitals.getTraffic().getUptimeMillis() : Warmth.UNKNOWN_MILLIS;
+        return vitals.hasJvmUptimeMillis() ? vitals.getJvmUptimeMillis() : Warmth.UNKNOWN_MILLIS;
     }
 
     /** The servers that have a handicap in some shard. */

@@ -88,10 +88,7 @@ public final class PlacementViews {
                 replicasMax(latest));
     }
 
-    /**
-     * How many replicas a server accepts according to its latest heartbeat. Servers of the first release report no
-     * limit.
-     */
+    /** How many replicas a server accepts according to its latest heartbeat. Without one there is no limit. */
     public static int replicasMax(@Nullable HeartbeatRequest latest) {
         return latest != null && latest.getVitals().hasMemory()
                 ? Math.max(0, latest.getVitals().getMemory().getReplicasMax())

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** Interprets the feature levels in a cluster status. Pure. */
 public record FeatureLevels(ClusterView view) {
 
-    /** A leading manager of the first release reports no level. Without a manager the level is not known. */
+    /** Without a manager the level is not known. */
     private boolean isKnown() {
         return view.status().getComplete() || view.status().getLevel() > 0;
     }
