@@ -111,27 +111,38 @@ order_heap_sizes() {
   [ -z "${_JAVA_OPTIONS:-}" ] || _JAVA_OPTIONS+=" ${heap_sizes[*]}"
 }
 
+# Likewise for a percentage, which `value` then has in millionths.
+last_share() {
+  last_value "$@" && [[ $value =~ ^([0-9]+)\.?([0-9]*) ]] || return 1
+  value=${BASH_REMATCH[2]}0000
+  value=$((10#${BASH_REMATCH[1]}${value:0:4}))
+}
+
 # Sets `heap` to the maximum heap that the JVM will have, in MiB. If the user has set none, it raises the launcher's to hold the sizes
 # that the user has set.
 settle_heap() { # adds to `options`, `heap_sizes` and `user`
-  local given=(${user[@]+"${user[@]}"} '') prefix memory=$memory_limit millionths='' decimals size=''
+  local given=(${user[@]+"${user[@]}"} '') prefix memory=$memory_limit millionths='' size='' initial
   if last_size -Xmx "${given[@]}"; then
     heap=$mib
     return 0
   fi
-  if last_value -XX:MaxRAMPercentage= "${given[@]}" && [[ $value =~ ^([1-9][0-9]*)\.?([0-9]*) ]]; then
-    decimals=${BASH_REMATCH[2]}0000 millionths=${BASH_REMATCH[1]}${decimals:0:4}
-  fi
+  if last_share -XX:MaxRAMPercentage= "${given[@]}" && [ "$value" -ge 10000 ]; then millionths=$value; fi
   [[ " ${given[*]} " != *' -XX:+AggressiveHeap '* ]] || millionths=500000
   if last_size -XX:MaxRAM= "${given[@]}"; then memory=$mib millionths=${millionths:-250000}; fi
   last_size -Xmx "${options[@]}" && heap=$mib
   if [ -n "$millionths" ]; then
     [ -z "$memory" ] || heap=$((memory * millionths / 1000000))
-    for prefix in -Xms -XX:MinHeapSize=; do
+    for prefix in -Xms -XX:MinHeapSize= -XX:SoftMaxHeapSize=; do
       if last_size "$prefix" "${given[@]}" && [ "$mib" -ge "$heap" ]; then heap=$mib size=$value; fi
     done
     # The JVM sees neither RINGKV_MEMORY nor a soft limit, and Java 27 ignores the user's MaxRAM.
-    [ -z "$memory" ] || heap_sizes+=("-Xmx${size:-${heap}m}") user+=("-Xmx${size:-${heap}m}")
+    [ -n "$memory" ] || return 0
+    heap_sizes+=("-Xmx${size:-${heap}m}") user+=("-Xmx${size:-${heap}m}")
+    if ! [[ " ${given[*]}" =~ \ -(Xms|Xmn|XX:MinHeapSize=|XX:NewSize=|XX:\+AggressiveHeap) ]]; then
+      last_share -XX:InitialRAMPercentage= "${given[@]}" || value=15625 # the JVM's default
+      initial=$((memory * value / 1000000))
+      options+=("-XX:InitialHeapSize=$((initial < 8 ? 8 : initial > heap ? heap : initial))m")
+    fi
     return 0
   fi
   for prefix in -Xms -XX:MinHeapSize= -XX:SoftMaxHeapSize=; do

@@ -2,11 +2,11 @@ package io.ringkv.rpc.tls;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.text.TextEncoding;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -37,8 +37,8 @@ public final class PemFile {
 
     private static final Pattern BEGIN = Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,40})-----");
 
-    /** White space, a no-break space in UTF-8 or Latin-1, and the escaped line ends of a value copied from JSON. */
-    private static final Pattern FILLER = Pattern.compile("[\\s\\u00a0\\ufffd]|\\\\[nr]");
+    /** Besides white space: the escaped line ends of a value that was copied from JSON. */
+    private static final Pattern FILLER = Pattern.compile("[\\s\\u00a0\\u00c2]|\\\\[nr]");
 
     private static final int DER_SEQUENCE = 0x30;
     private static final int DER_OCTET_STRING = 0x04;
@@ -60,7 +60,8 @@ public final class PemFile {
             if (bytes.length > BYTES_MAX) {
                 throw invalid(path, "is larger than " + BYTES_MAX + " bytes", "Name a PEM file");
             }
-            return new PemFile(path, TextEncoding.decode(bytes));
+            // Without its zero bytes, UTF-16 is ASCII as well.
+            return new PemFile(path, new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", ""));
         } catch (NoSuchFileException e) {
             throw invalid(path, "does not exist", "Check the path");
         } catch (AccessDeniedException e) {

@@ -117,7 +117,11 @@ final class JvmOptionsIT {
     @Test
     void aShareOfTheMemoryIsOneOfTheNodesLimit() throws Exception {
         assertThat(flags("node", Map.of("JAVA_TOOL_OPTIONS", "-XX:MaxRAMPercentage=50", "RINGKV_MEMORY", "2g")))
-                .containsPattern(" MaxHeapSize += 1073741824 ");
+                .containsPattern(" MaxHeapSize += 1073741824 ")
+                .containsPattern(" InitialHeapSize += 33554432 ");
+        String shares = "-XX:MaxRAMPercentage=50 -XX:InitialRAMPercentage=12.5";
+        assertThat(flags("node", Map.of("JAVA_TOOL_OPTIONS", shares, "RINGKV_MEMORY", "2g")))
+                .containsPattern(" InitialHeapSize += 268435456 ");
         assertThat(flags("node", Map.of("RINGKV_JAVA_OPTS", "-XX:MaxRAMPercentage=62.5", "RINGKV_MEMORY", "2g")))
                 .containsPattern(" MaxHeapSize += 1342177280 ")
                 .doesNotContainPattern(" MaxRAM +=.*command line");
