@@ -1,6 +1,7 @@
 package io.ringkv.process.tls;
 
 import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,6 +11,7 @@ import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.rpc.tls.TlsFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -56,6 +58,12 @@ final class CertificateFilesTest {
             }
         }
         Files.writeString(config.certificateFile(), own.chain(), UTF_16);
+        assertThat(load().current()).isBefore(inDays(21));
+        // Windows PowerShell appends UTF-16 to a file in ASCII.
+        String chain = own.chain();
+        int second = chain.indexOf("-----BEGIN", 1);
+        Files.writeString(config.certificateFile(), chain.substring(0, second));
+        Files.writeString(config.certificateFile(), chain.substring(second), UTF_16LE, StandardOpenOption.APPEND);
         assertThat(load().current()).isBefore(inDays(21));
     }
 
