@@ -145,7 +145,10 @@ public final class Json {
             String where = e.getLocation() == null
                     ? ""
                     : " at character " + (e.getLocation().getCharOffset() + 1);
-            String why = e.getOriginalMessage().replaceFirst("(?s) \\((start marker|for \\w+ starting) at .*", "");
+            String why = e.getOriginalMessage()
+                    .replaceFirst(
+                            "(?s)( \\((start marker at|for \\w+ starting at|consider enabling) |(:| require) enabl\\w+ `).*",
+                            "");
             throw malformed("is malformed" + where + ": " + why.substring(0, Math.min(why.length(), 200)));
         }
     }

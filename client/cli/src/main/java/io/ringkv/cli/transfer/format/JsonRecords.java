@@ -54,8 +54,8 @@ final class JsonRecords implements RecordParser {
     private static final Pattern CONSUL_FLAGS = Pattern.compile("\\d[\\d.eE+]*|null");
 
     /** The parts of Jackson's messages that are about its own API. */
-    private static final Pattern JACKSON_DETAIL =
-            Pattern.compile(", from `[^`]*`|: enable `.*| \\((start marker at|for \\w+ starting at) .*");
+    private static final Pattern JACKSON_DETAIL = Pattern.compile(
+            ", from `[^`]*`|(:| require) enabl\\w+ `.*| \\((start marker at|for \\w+ starting at|consider enabling) .*");
 
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)

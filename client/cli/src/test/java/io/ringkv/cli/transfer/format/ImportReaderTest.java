@@ -141,6 +141,7 @@ final class ImportReaderTest {
                 new Case("{\"key\":\"\\ud800\",\"value\":\"7\"}", "", "lone surrogate"),
                 new Case("{\"key\":[],\"value\":\"7\"}", "", "has the key []"),
                 new Case("{'key': 'p', 'value': '7'}", "", "Line 1 is not valid JSON"),
+                new Case("{\"key\":\"p\",\"value\":0x1F}", "", "hexadecimal number literals."),
                 new Case("{\"key\":\"p\",\"value\":\"7\"\n{}", "", "the object that begins in line 1"),
                 new Case("[1, 2]", "", "where a JSON object must begin"),
                 new Case("{\"p\":" + "[".repeat(JsonRecords.MAX_DEPTH), "", "maximum allowed (1000)"));
