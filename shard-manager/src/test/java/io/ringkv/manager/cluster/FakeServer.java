@@ -1,6 +1,7 @@
 package io.ringkv.manager.cluster;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.rpc.CoordinationGrpc;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
@@ -81,7 +82,7 @@ final class FakeServer {
                         .setPeerAddress("127.0.0.1:" + (21_000 + id))
                         .setRaftAddress("127.0.0.1:" + (22_000 + id)))
                 .setVersion("test")
-                .setLevelHighest(1)
+                .setLevelHighest(FeatureLevel.HIGHEST)
                 .setLedgerReplicas(replicas.size())
                 .setRingEpochSeen(ringEpochSeen)
                 .build());

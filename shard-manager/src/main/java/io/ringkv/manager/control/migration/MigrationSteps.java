@@ -90,7 +90,7 @@ public final class MigrationSteps {
     /** Whether the shard's leader may be told to raise it to the cluster's level. */
     public static boolean mayRaise(ClusterState state, ManagedShard shard) {
         long missed = shard.record().voters().stream()
-                .map(state.servers()::get)
+                .map(id -> state.servers().get(id))
                 .filter(voter -> voter != null && hasMissedRaise(state, voter))
                 .count();
         return !Migration.isPending(state.level())
