@@ -442,7 +442,8 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         if (!node.isRunning() || endedLooks > ENDED_LOOKS) {
             listener.failed(new RingKvException(
                     ErrorCode.INTERNAL,
-                    "Ratis closed the manager's Raft group unexpectedly; its life cycle state is " + lifeCycle));
+                    "Ratis closed the manager's Raft group, as it does after a failed write; its life cycle state is "
+                            + lifeCycle + ". Check the disk, and start the manager again"));
         }
     }
 

@@ -42,9 +42,9 @@ public final class LogWriterQueue {
 
     /**
      * Waits until the writer has done and fsynced all that it was given, by queueing a purge of nothing behind it. The
-     * caller must keep new tasks away.
+     * caller must keep new tasks away. If the queue is full, the timeout starts only when the purge has found room.
      *
-     * @throws IOException if the writer has failed, or is still busy after the timeout
+     * @throws IOException if the purge fails, or is not done after the timeout
      */
     public static void drain(RaftLog log, long timeoutMillis) throws IOException {
         try {
