@@ -110,6 +110,11 @@ record Release(Path directory) {
         return Files.exists(directory.resolve("mirrors-former-owner.txt"));
     }
 
+    /** Whether its data set {@code recovery} has a feed. The same commits have the earlier owner. */
+    boolean hasFeed() {
+        return hasFormerShop();
+    }
+
     /** The only release with the data set {@code lagging}: its nodes run at level 3, and n3 lacks the last writes. */
     static Release withLaggingNode() {
         return new Release(SourceTree.path("tests/integration/src/test/resources/compat/ecaa0fb"));

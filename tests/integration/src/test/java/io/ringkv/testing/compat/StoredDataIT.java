@@ -281,7 +281,7 @@ final class StoredDataIT {
         try (Stream<Path> files = Files.walk(data)) {
             assertThat(files.anyMatch(file -> String.valueOf(file.getParent()).endsWith(".feed")))
                     .as("the archive has to continue from a feed")
-                    .isEqualTo(Feature.FEEDS.isActive(release.level()));
+                    .isEqualTo(release.hasFeed());
         }
         Path archive = Files.createDirectory(directory.resolve("archive"));
         release.unzip("archive", archive, true);
