@@ -12,7 +12,8 @@
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
-      <version>0.8.8</version>
+      <!-- 0.8.8 depends on a version of vertx-grpc that is not in Maven Central. -->
+      <version>0.8.7</version>
     </dependency>
   </dependencies>
 
