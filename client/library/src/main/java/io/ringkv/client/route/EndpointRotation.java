@@ -2,6 +2,7 @@ package io.ringkv.client.route;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
@@ -144,7 +145,7 @@ final class EndpointRotation {
     RingKvException explain() {
         for (RingKvException problem : problems.values()) {
             if (problem.code() == ErrorCode.WRONG_CLUSTER
-                    || (problem.code() == ErrorCode.OPERATION_UNSUPPORTED && !FailureStatus.isOtherProtocol(problem))
+                    || Migration.isServedByOlderRelease(problem)
                     || (!reachedWithoutMap && FailureStatus.isTlsMismatch(problem))) {
                 return problem;
             }

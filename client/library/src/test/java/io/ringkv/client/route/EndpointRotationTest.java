@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.Status;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.migration.Migration;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardMapHistory;
 import io.ringkv.rpc.support.FailureStatus;
@@ -42,6 +43,16 @@ final class EndpointRotationTest {
         Status http = Status.INTERNAL.withCause(new IllegalStateException("First received frame was not SETTINGS."));
         rotation.failed(B, FailureStatus.fromStatus(http, null));
         assertThat(rotation.explain().code()).isEqualTo(ErrorCode.MALFORMED_FRAME);
+    }
+
+    @Test
+    void passesOnTheRefusalOfAnOlderRelease() {
+        RingKvException older = Migration.servedByOlderRelease(ErrorCode.OPERATION_UNSUPPORTED, "A", 3)
+                .build();
+        rotation.failed(A, older);
+        rotation.failed(B, older);
+
+        assertThat(rotation.explain()).isSameAs(older);
     }
 
     @Test

@@ -106,7 +106,7 @@ final class MistakenUpgradeIT {
         }
         cluster.start("n1", NEW);
         cluster.start("n2", NEW);
-        Commands.awaitOutput("status -o json --endpoints " + cluster.addresses(NODES), "\"activeFeatureLevel\":7");
+        Commands.awaitOutput("status -o json --endpoints " + cluster.addresses(NODES), "\"activeFeatureLevel\" : 7");
         assertHasAllKeys(release, set);
         return old;
     }
