@@ -2,7 +2,6 @@ package io.ringkv.client.route;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.migration.Migration;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
@@ -145,7 +144,7 @@ final class EndpointRotation {
     RingKvException explain() {
         for (RingKvException problem : problems.values()) {
             if (problem.code() == ErrorCode.WRONG_CLUSTER
-                    || Migration.isServedByOlderRelease(problem)
+                    || (problem.code() == ErrorCode.OPERATION_UNSUPPORTED && !FailureStatus.isOtherProtocol(problem))
                     || (!reachedWithoutMap && FailureStatus.isTlsMismatch(problem))) {
                 return problem;
             }

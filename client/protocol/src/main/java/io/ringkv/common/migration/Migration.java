@@ -12,8 +12,6 @@ public final class Migration {
     /** The lowest feature level at which this release serves. */
     public static final int LEVEL = 7;
 
-    private static final String SERVED_LEVEL = "served-level";
-
     private Migration() {}
 
     /** Whether a cluster, shard or data directory at this level has yet to be migrated. */
@@ -47,14 +45,8 @@ public final class Migration {
         return RingKvException.builder(code)
                 .sentence(process + " runs an older release and serves at feature level " + level
                         + ", but this release needs level " + LEVEL)
-                .detail(SERVED_LEVEL, String.valueOf(level))
                 .advice("Stop all nodes, and then start all with the new release, which migrates their data. If all run"
                         + " release 0.7, you can instead run its ringkv cluster upgrade --wait, and then upgrade them"
                         + " one at a time. See docs/operate/upgrade.md");
-    }
-
-    /** Whether the failure is one of {@link #servedByOlderRelease}. */
-    public static boolean isServedByOlderRelease(RingKvException failure) {
-        return failure.details().containsKey(SERVED_LEVEL);
     }
 }

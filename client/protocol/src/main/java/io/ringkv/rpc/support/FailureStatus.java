@@ -132,14 +132,12 @@ public final class FailureStatus {
                     .detail(REASON, problem)
                     .build();
         }
-        RingKvException.Builder builder = RingKvException.builder(
-                        isTooLarge(status) ? ErrorCode.FRAME_TOO_LARGE : codeOf(status.getCode()))
+        ErrorCode code = isTooLarge(status) ? ErrorCode.FRAME_TOO_LARGE : codeOf(status.getCode());
+        return RingKvException.builder(code)
                 .sentence("The call ended with gRPC status " + status.getCode())
-                .reason(reason);
-        if (!reason.isEmpty()) {
-            builder.detail(REASON, reason);
-        }
-        return builder.build();
+                .reason(reason)
+                .detail(REASON, reason.isEmpty() ? code.name() : reason)
+                .build();
     }
 
     /** A connection that was closed, or whose handshake took too long, says nothing about certificates. */
@@ -175,10 +173,15 @@ public final class FailureStatus {
                 && reasonOf(status).contains("exceeds maximum size");
     }
 
-    /** Whether a call failed because its port serves other gRPC services, or does not speak HTTP/2 at all. */
+    /**
+     * Whether a call failed because its port serves other gRPC services, or does not speak HTTP/2 at all. RingKV's own
+     * refusals do not count; only a failure that gRPC reported has a {@link #REASON}.
+     */
     public static boolean isOtherProtocol(RingKvException failure) {
-        return failure.code() == ErrorCode.OPERATION_UNSUPPORTED
-                || failure.details().getOrDefault(REASON, "").contains("First received frame was not SETTINGS");
+        String reason = failure.details().get(REASON);
+        return reason != null
+                && (failure.code() == ErrorCode.OPERATION_UNSUPPORTED
+                        || reason.contains("First received frame was not SETTINGS"));
     }
 
     /** Whether a port answered with "HTTP/", which Netty reports in hexadecimal, or offered TLS without HTTP/2. */
