@@ -61,6 +61,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagerRaft.class);
     private static final String NEW_SNAPSHOT = "manager-snapshot.new";
+    static final String WRITE_PROBE = "write-probe";
     private static final long OPEN_TIMEOUT_MILLIS = 30_000;
 
     private static final long STEP_DOWN_MILLIS = 3_000;
@@ -440,11 +441,21 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         endedLooks = ENDED.contains(lifeCycle) ? endedLooks + 1 : 0;
         // Raft also closes the group of one that is no longer a member; it learns that from the others in the meantime.
         if (!node.isRunning() || endedLooks > ENDED_LOOKS) {
-            listener.failed(new RingKvException(
-                    ErrorCode.INTERNAL,
-                    "Ratis closed the manager's Raft group, as it does after a failed write; its life cycle state is "
-                            + lifeCycle + ". Check the disk, and start the manager again"));
+            listener.failed(explainClosedGroup(lifeCycle));
         }
+    }
+
+    /** Ratis closes a group after a failed write without passing on the cause, so this tries a write of its own. */
+    private RingKvException explainClosedGroup(String lifeCycle) {
+        Path probe = storage.resolve(WRITE_PROBE);
+        try {
+            DurableFiles.replace(probe, new byte[1]);
+            DurableFiles.delete(probe);
+        } catch (IOException e) {
+            return new RingKvException(ErrorCode.DISK_FAILED, "The manager cannot write to " + storage, e);
+        }
+        return new RingKvException(
+                ErrorCode.INTERNAL, "Ratis closed the manager's Raft group; its life cycle state is " + lifeCycle);
     }
 
     /**

@@ -274,6 +274,23 @@ class ManagerRaftIT {
     }
 
     @Test
+    void namesTheDiskWhenRatisHasClosedTheGroupAndWritesFail() throws Exception {
+        try (ManagerRaft raft = startNew()) {
+            long unused = awaitLeader(raft);
+            // Root may write anywhere, but cannot replace a directory with a file.
+            Files.createDirectories(
+                    log().path().resolveSibling(ManagerRaft.WRITE_PROBE).resolve("obstacle"));
+            Objects.requireNonNull(raft.division()).ratis().close();
+
+            while (failures.isEmpty()) {
+                raft.tick();
+            }
+
+            assertThat(failures).first().extracting(RingKvException::code).isEqualTo(ErrorCode.DISK_FAILED);
+        }
+    }
+
+    @Test
     void raisesItsTermWhenAVoteMayHaveBeenLost() throws Exception {
         long term;
         try (ManagerRaft raft = startNew()) {
