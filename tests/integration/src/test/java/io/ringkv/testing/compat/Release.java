@@ -105,14 +105,9 @@ record Release(Path directory) {
         return Files.exists(directory.resolve("mirrors-access.txt"));
     }
 
-    /** Whether the name of that tenant had an earlier owner, as from release 0.7 on. */
-    boolean hasFormerShop() {
+    /** Whether it has a feed, and an earlier owner of that tenant's name, as from release 0.7 on. */
+    boolean hasFeedAndFormerShop() {
         return Files.exists(directory.resolve("mirrors-former-owner.txt"));
-    }
-
-    /** Whether its data set {@code recovery} has a feed. The same commits have the earlier owner. */
-    boolean hasFeed() {
-        return hasFormerShop();
     }
 
     /** The only release with the data set {@code lagging}: its nodes run at level 3, and n3 lacks the last writes. */

@@ -281,7 +281,7 @@ final class StoredDataIT {
         try (Stream<Path> files = Files.walk(data)) {
             assertThat(files.anyMatch(file -> String.valueOf(file.getParent()).endsWith(".feed")))
                     .as("the archive has to continue from a feed")
-                    .isEqualTo(release.hasFeed());
+                    .isEqualTo(release.hasFeedAndFormerShop());
         }
         Path archive = Files.createDirectory(directory.resolve("archive"));
         release.unzip("archive", archive, true);
@@ -404,7 +404,7 @@ final class StoredDataIT {
             assertThat(ShopData.READS)
                     .map(read -> ShopData.result(app.post(ShopData.ETCD, read)))
                     .isEqualTo(access);
-            if (release.hasFormerShop()) {
+            if (release.hasFeedAndFormerShop()) {
                 Instant beforeDeletion =
                         Instant.parse(release.lines("mirrors-former-owner.txt").getFirst());
                 CertificateClient former = new CertificateClient(cluster.tlsDirectory(), "shop/app", beforeDeletion);
