@@ -12,6 +12,9 @@
 # Instead of peers: any nodes of an existing cluster. With neither, the node is a store of its own.
 #join: ""
 
+# The file cluster.key of `ringkv init`. A node that other hosts can reach needs it, the TLS files of server.yaml, or tls.mode off.
+#key: ""
+
 # If empty, the node finds its address from peers or join, or else listens on default-listen-host.
 #listen-host: ""
 #advertise-host: ""

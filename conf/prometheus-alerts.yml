@@ -232,14 +232,6 @@ groups:
           summary: "The certificate of {{ $labels.instance }} or its CA expires in {{ $value | humanizeDuration }}."
           description: "Renew it; see docs/operate/security.md."
 
-      - alert: RingKvKeyspaceExposed
-        expr: max by (job) (ringkv_exposed_keyspaces) > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $value }} keyspaces with etcd's authentication are open to everybody through the other ports."
-          description: "ringkv auth status names them. Add an admin and run ringkv auth enable."
-
       - alert: RingKvCertificateRejected
         expr: ringkv_tls_reload_rejected == 1
         for: 5m

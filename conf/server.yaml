@@ -21,7 +21,7 @@
 # Environment: RINGKV_JOIN
 #join: 127.0.0.1:8400,127.0.0.1:8410,127.0.0.1:8420
 
-# Address to listen on. Connections are encrypted only if tls.cert-file is set.
+# Address to listen on. Any other than loopback needs a key, the TLS files or tls.mode off.
 # Value: text
 # Environment: RINGKV_LISTEN_HOST
 #listen-host: 127.0.0.1
@@ -502,7 +502,34 @@
 # Environment: RINGKV_ETCD_FAIR_SHARES
 #etcd.fair-shares: on
 
+# ---- general ----
+
+# The file cluster.key of ringkv init; the same on all nodes. It turns on TLS and authentication for
+# all ports. The process issues its own certificate, and renews it while it runs.
+# Value: text
+# Environment: RINGKV_KEY
+#key: ""
+
+# Files of which the first that exists is the key, unless key, a TLS file or tls.mode off is set.
+# The package and the image set it. A new node without peers or join creates the last one.
+# Value: a comma-separated list of: a path
+# Environment: RINGKV_DEFAULT_KEY
+#default-key: ""
+
 # ---- tls ----
+
+# With a key: names and IP addresses under which clients reach this process, such as that of a load
+# balancer. Its advertised host, the name of its machine and loopback are always included.
+# Value: a comma-separated list of: text
+# Environment: RINGKV_TLS_HOSTS
+#tls.hosts: ""
+
+# With a key: how long the certificate of this process is valid. It is renewed after half of that.
+# Too small: peers whose clock is ahead refuse it
+# Too large: browsers refuse it
+# Value: a duration such as 300ms or 5s, 10s to 3650d
+# Environment: RINGKV_TLS_LIFETIME
+#tls.lifetime: 365d
 
 # PEM file with the certificate of this process, followed by those of intermediate CAs. Setting it
 # turns on TLS for all ports. This file, the key and the CA file are reloaded when they change.
@@ -515,13 +542,14 @@
 # Environment: RINGKV_TLS_KEY_FILE
 #tls.key-file: ""
 
-# PEM file with the CAs that sign the certificates of clients and, without tls.member-ca-file, of
-# members.
+# PEM file with the CAs that sign the certificates of clients and, without tls.member-ca-file or a
+# key, of members.
 # Value: text
 # Environment: RINGKV_TLS_CA_FILE
 #tls.ca-file: ""
 
-# PEM file with the only CAs that may sign the certificates of members. The default is tls.ca-file.
+# PEM file with the only CAs that may sign the certificates of members. The default is the key, or
+# else tls.ca-file.
 # Value: text
 # Environment: RINGKV_TLS_MEMBER_CA_FILE
 #tls.member-ca-file: ""
@@ -538,7 +566,9 @@
 
 # With require, all connections use TLS. With prefer, the ports also accept plaintext. With allow,
 # the process also connects in plaintext. A running cluster moves to TLS through allow, prefer and
-# require. With auto, it is require if a TLS file is set, and otherwise off.
+# require. With off, whoever reaches a port has all rights. With auto, it is require if a key or a
+# TLS file is set; otherwise the process must listen on loopback, and serves only its own account
+# and root.
 # Value: one of auto, off, allow, prefer, require
 # Environment: RINGKV_TLS_MODE
 #tls.mode: auto
@@ -555,3 +585,24 @@
 # Value: one of optional, required
 # Environment: RINGKV_TLS_CLIENT_CERT
 #tls.client-cert: optional
+
+# ---- auth ----
+
+# With required, a process whose tls.mode is require serves only members and users, and the cluster
+# enables authentication by itself. With optional, it serves everybody until ringkv auth enable.
+# With auto, it is required, unless tls.client-cert is required and there is no key.
+# Value: one of auto, required, optional
+# Environment: RINGKV_AUTH_MODE
+#auth.mode: auto
+
+# Admins who sign in by certificate. The cluster adds them before it enables authentication by
+# itself. The default does not apply if tls.member-names is set, because such a CA may sign for
+# others.
+# Value: a comma-separated list of: text
+# Environment: RINGKV_AUTH_FIRST_ADMINS
+#auth.first-admins: admin
+
+# Like auth.first-admins, but without a role. That is enough to read the metrics.
+# Value: a comma-separated list of: text
+# Environment: RINGKV_AUTH_FIRST_USERS
+#auth.first-users: ""

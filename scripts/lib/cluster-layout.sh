@@ -41,7 +41,7 @@ environment_names() {
   for name in "${!RINGKV_@}" CLUSTER_SERVER_COMMAND; do
     case "$name" in
       *_TERMINAL | *_PIPE | RINGKV_LOCK_* | RINGKV_ENDPOINTS | RINGKV_PROFILE | RINGKV_HOME | RINGKV_CLASS_DATA | RINGKV_TOOLCHAIN_ROOT) ;;
-      RINGKV_TLS_CA | RINGKV_TLS_CERT | RINGKV_TLS_KEY) ;;
+      RINGKV_TLS_CA | RINGKV_TLS_CERT | RINGKV_TLS_KEY | RINGKV_KEY | RINGKV_DEFAULT_KEY) ;;
       RINGKV_USER | RINGKV_PASSWORD | RINGKV_PASSWORD_FILE | RINGKV_TOKEN | RINGKV_TOKEN_FILE) ;;
       RINGKV_HTTP_PORT | RINGKV_JSON_PORT | RINGKV_RESP_PORT | RINGKV_ETCD_PORT) case "${!name:-}" in '' | *://*) ;; *) echo "$name" ;; esac ;;
       # Of Kubernetes services and Docker links. Every process gets its ports as a flag.

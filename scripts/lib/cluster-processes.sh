@@ -138,7 +138,7 @@ launch() { # process: start it unless it runs
     exec 9>&- # the lock of this script is not inherited
     [ ${#session[@]} -gt 0 ] || trap '' HUP
     unset_foreign_settings "$id"
-    unset RINGKV_TLS_CA RINGKV_TLS_CERT RINGKV_TLS_KEY # of clients
+    unset RINGKV_TLS_CA RINGKV_TLS_CERT RINGKV_TLS_KEY RINGKV_KEY RINGKV_DEFAULT_KEY # of clients, or of another cluster
     share_memory
     [ -z "$small" ] || export RINGKV_SMALL=$small
     # shellcheck disable=SC2016

@@ -14,17 +14,19 @@ make_certificates() {
 }
 
 add_tls_settings() { # adds to `arguments`
-  [ "$s_secure" = yes ] || return 0
-  arguments+=(-D "tls.ca-file=$dir/tls/ca.crt" -D "tls.cert-file=$dir/tls/member.crt" -D "tls.key-file=$dir/tls/member.key")
+  if [ "$s_secure" = yes ]; then
+    arguments+=(-D "tls.ca-file=$dir/tls/ca.crt" -D "tls.cert-file=$dir/tls/member.crt" -D "tls.key-file=$dir/tls/member.key")
+    arguments+=(-D "auth.mode=${RINGKV_AUTH_MODE:-required}")
+  elif [ -n "$s_network" ] && [ -z "${RINGKV_TLS_CERT_FILE:-}" ]; then
+    arguments+=(-D tls.mode=off) # only this machine has a route to the namespaces
+  fi
 }
 
 # Makes the commands of this script use the cluster's files, and not those that the caller has exported for another
 # cluster. A cluster that got its TLS settings from the environment also needs the caller's variables.
-act_as_client() {
+act_as_client() { # name of the certificate. Default: member, which is served before the first admin too
   if [ "$s_secure" = yes ]; then
-    local name=client
-    [ -z "${restore:-}" ] || name=member # the users of a backup need not include admin
-    export RINGKV_TLS_CA=$dir/tls/ca.crt RINGKV_TLS_CERT=$dir/tls/$name.crt RINGKV_TLS_KEY=$dir/tls/$name.key
+    export RINGKV_TLS_CA=$dir/tls/ca.crt RINGKV_TLS_CERT=$dir/tls/${1:-member}.crt RINGKV_TLS_KEY=$dir/tls/${1:-member}.key
     unset RINGKV_USER RINGKV_TOKEN RINGKV_TOKEN_FILE # they would take precedence over the certificate
   elif ! grep -qs RINGKV_TLS_CERT_FILE= "$dir/environment"; then
     export RINGKV_TLS_CA=off
@@ -34,30 +36,16 @@ act_as_client() {
 # The steps of --secure that need a running cluster. Each `up` repeats them.
 finish_securing() {
   [ "$s_secure" = yes ] || return 0
-  [ -e "$dir/tls/admin-added" ] || enable_authentication
-  restore='' act_as_client
+  [ -z "${restore:-}" ] || add_restored_admin || fail "the user admin could not be added"
+  act_as_client client
   say "All ports require TLS; the CA and the certificates are in $dir/tls"
   say "The user admin signs in with client.crt; see docs/operate/users.md for more users"
 }
 
-# Only once, because the operator may later change the user or disable authentication.
-enable_authentication() {
-  local output attempt
-  "$ringkv" user add admin --role admin --no-password --certificate --endpoints "$(endpoints)" >/dev/null \
-    || adopt_restored_admin || fail "the user admin could not be added"
-  for attempt in 1 2 3 4 5; do # refused until every server has stored the user
-    if output=$("$ringkv" auth enable --endpoints "$(endpoints)" 2>&1); then
-      : >"$dir/tls/admin-added"
-      return 0
-    fi
-  done
-  fail "authentication could not be enabled in $attempt attempts: $output"
-}
-
-# A backup may have a user admin who cannot sign in with a certificate yet.
-adopt_restored_admin() {
-  [ -n "${restore:-}" ] && "$ringkv" user certificate admin --endpoints "$(endpoints)" >/dev/null \
-    && "$ringkv" user grant admin admin --endpoints "$(endpoints)" >/dev/null
+# A backup may lack the user admin, or have one who cannot sign in with a certificate yet.
+add_restored_admin() {
+  "$ringkv" user add admin --role admin --no-password --certificate --endpoints "$(endpoints)" &>/dev/null \
+    || { "$ringkv" user certificate admin --endpoints "$(endpoints)" && "$ringkv" user grant admin admin --endpoints "$(endpoints)"; } >/dev/null
 }
 
 say_client_variables() {

@@ -68,8 +68,6 @@ tests:
       - {series: 'ringkv_tls_expiry_timestamp_seconds{job="ringkv-healthy"}', values: 9000000+0x60}
       - {series: 'ringkv_tls_expiry_timestamp_seconds{job="ringkv-healthy", instance="plaintext"}', values: 0+0x60}
       - {series: 'ringkv_tls_expiry_timestamp_seconds{job="ringkv-faulty"}', values: 900000+0x60}
-      - {series: 'ringkv_exposed_keyspaces{job="ringkv-healthy"}', values: 0+0x60}
-      - {series: 'ringkv_exposed_keyspaces{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_tls_reload_rejected{job="ringkv-healthy"}', values: 0+0x60}
       - {series: 'ringkv_keyspace_mirror_lag_seconds{job="ringkv-healthy"}', values: 1+0x60}
       - {series: 'ringkv_keyspace_mirror_lag_seconds{job="ringkv-faulty"}', values: 90+0x60}
@@ -103,7 +101,6 @@ tests:
           - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateExpiring"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvClockOffset"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateRejected"}', value: 1}
-          - {labels: '{job="ringkv-faulty", alertname="RingKvKeyspaceExposed"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvKeyspaceNearQuota"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvMirrorLagging"}', value: 1}
   # One dead host is one alert.

@@ -27,11 +27,12 @@ public final class AppCommands implements CommandProvider {
                         ManagerCommand.class,
                         () -> ProcessCommand.withSettingFlags(new ManagerCommand())
                                 .addSubcommand(new ManagerRecoverCommand())),
+                InitCommand.class,
                 DevCommand.class,
                 UpdaterCommand.class,
                 LazyCommand.group(
                         "tls",
-                        "Create a CA and certificates.",
+                        "Issue certificates, or create a CA for nodes without a cluster key.",
                         () -> List.of(new CertificateCommand.Init(), new CertificateCommand.Issue())),
                 LazyCommand.group(
                         "backup", "Create, verify and restore backups.", () -> List.of(new BackupVerifyCommand())),

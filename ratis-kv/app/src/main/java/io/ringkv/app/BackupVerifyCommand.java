@@ -6,14 +6,13 @@ import io.ringkv.cli.backup.BackupReport;
 import io.ringkv.cli.backup.ConsoleProgress;
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.RingKvTask;
-import io.ringkv.client.Credentials;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.TlsOptions;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.file.DurableFiles;
-import io.ringkv.rpc.AccessRules;
 import io.ringkv.support.archive.Archive;
 import io.ringkv.support.restore.Restore;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -22,7 +21,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -94,10 +92,12 @@ public final class BackupVerifyCommand extends RingKvTask {
         EmbeddedClusterOptions options = EmbeddedClusterOptions.ofServers(1)
                 .withManagers(1)
                 .withShards(Math.min(MAX_SHARDS, manifest.shards().size()))
+                .withTls(true)
+                .withServerSetting("tls.client-cert", "required")
                 .withDirectory(data.resolve("cluster"));
         try (EmbeddedCluster cluster =
                         EmbeddedCluster.startForRestore(options, manifest.id(), manifest.restoreRevision());
-                RingKvClient client = cluster.newClient(credentials(cluster, backup.users()))) {
+                RingKvClient client = connectAsMember(cluster)) {
             Restore restore = new Restore(backup, Shards.of(client), TIMEOUT, progress);
             restore.loadAndVerify();
             // A drill also reads the tables back.
@@ -108,18 +108,13 @@ public final class BackupVerifyCommand extends RingKvTask {
         }
     }
 
-    /**
-     * The backup has only hashes of its admins' secrets, so the command signs in as a member. The members get their
-     * secret with the first users.
-     */
-    private static @Nullable Credentials credentials(EmbeddedCluster cluster, AccessRules users) {
-        if (!users.getEnabled()) {
-            return null;
-        }
-        Shards.of(cluster.client())
-                .installUsers(users.toBuilder().setEnabled(false).build(), TIMEOUT);
-        return Credentials.header(
-                Objects.requireNonNull(cluster.server("s1").access().memberAuthorization()));
+    /** The backup has only hashes of its admins' secrets. The cluster's certificates are in the private directory. */
+    private static RingKvClient connectAsMember(EmbeddedCluster cluster) {
+        Path files = cluster.tlsDirectory();
+        return RingKvClient.connect(cluster.clientOptions()
+                .tls(TlsOptions.trusting(files.resolve("ca.crt"))
+                        .withCertificate(files.resolve("member.crt"), files.resolve("member.key")))
+                .build());
     }
 
     /** Renames the cluster's directory first, so that its running members can create no more files in it. */

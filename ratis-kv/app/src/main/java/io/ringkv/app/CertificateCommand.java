@@ -6,6 +6,7 @@ import io.ringkv.cli.command.RingKvTask;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.process.tls.CertificateAuthority;
+import io.ringkv.process.tls.CertificateDirectory;
 import io.ringkv.process.tls.TlsConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,8 +36,8 @@ abstract class CertificateCommand extends RingKvTask {
         return Duration.ofDays(days);
     }
 
-    final CertificateAuthority authority() {
-        return new CertificateAuthority(directory, Instant.now(), new SecureRandom());
+    final CertificateDirectory authority() {
+        return new CertificateDirectory(directory, Instant.now(), new SecureRandom());
     }
 
     private List<Path> filesOf(String... names) {
@@ -116,7 +117,7 @@ abstract class CertificateCommand extends RingKvTask {
             Duration lifetime = lifetime();
             checkUser(user);
             refuseToReplace("Choose another --dir, or use this CA with ringkv tls issue", "ca", "member", "client");
-            CertificateAuthority authority = authority();
+            CertificateDirectory authority = authority();
             authority.create();
             authority.issueMember("member", names, lifetime);
             print(console, authority.issueClient("client", user, lifetime), "ca", "member", "client");
@@ -127,7 +128,7 @@ abstract class CertificateCommand extends RingKvTask {
     /** Implements {@code ringkv tls issue}. */
     @Command(
             name = "issue",
-            description = "Issue or renew a certificate with the CA of ringkv tls init.",
+            description = "Issue or renew a certificate with the CA of ringkv init or ringkv tls init.",
             footer = {
                 "",
                 "Examples:",
@@ -180,7 +181,7 @@ abstract class CertificateCommand extends RingKvTask {
             }
             String file = name != null ? name : user != null ? user.replace('/', '_') : "member";
             checkName("--name", file);
-            refuseIf(file.equalsIgnoreCase("ca"), "The files named ca are the CA's; give a --name");
+            refuseIf(file.matches("(?i)ca|cluster"), "The files named " + file + " are the CA's; give a --name");
             if (!force) {
                 refuseToReplace("Give another --name, or --force to replace it", file);
             }

@@ -115,7 +115,7 @@ final class ManagerRecoverCommand extends RingKvTask {
     private GroupRecovery.Request request(Console console) {
         Settings settings = ManagerSettings.all();
         // Only a member may use the peer ports, so the client certificate of a variable or profile is of no use.
-        connection.tlsFlags().given().forEach((name, path) -> flags.put(name.replace('-', '.') + "-file", path));
+        flags.putAll(connection.tlsFlags().asSettings());
         ConfigLoader loader = new ConfigLoader(settings, console::warn).flags(flags);
         loader.environment(
                 context().environment(),

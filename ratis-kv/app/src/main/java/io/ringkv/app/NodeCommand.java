@@ -14,15 +14,16 @@ import picocli.CommandLine.Command;
         description = {
             "Run a node, which is a server and a manager, until it is stopped; with a subcommand, administer the nodes.",
             "Nodes with the same --peers form a cluster once all of them run. --join adds a node to a cluster."
-                    + " With neither, the node is a store of its own, which becomes fault-tolerant when two more join."
+                    + " With neither, the node is a store of its own, which becomes fault-tolerant when two more join.",
+            "A node that other hosts can reach needs the --key of ringkv init."
         },
         footer = {
             "",
             "Examples:",
             "  ringkv node --data /var/lib/ringkv/node",
-            "  ringkv node --data /var/lib/ringkv/node --peers kv1,kv2,kv3",
-            "  ringkv node --data /var/lib/ringkv/node --join kv1",
-            "  ringkv node --data DIR --peers kv1,kv2,kv3 --restore /backups/monday"
+            "  ringkv node --data /var/lib/ringkv/node --peers kv1,kv2,kv3 --key cluster.key",
+            "  ringkv node --data /var/lib/ringkv/node --join kv1 --key cluster.key",
+            "  ringkv node --data DIR --peers kv1,kv2,kv3 --key cluster.key --restore /backups/monday"
         })
 final class NodeCommand extends ProcessCommand {
 

@@ -23,7 +23,7 @@ final class SettingsDocumentTest {
             new Section("Node", "data|peers|join|label|zone|(listen|advertise)-.*|base-port|down-after|restart-grace"),
             new Section("New cluster", "initial\\.(shards|replication-factor|auto-split)|restore"),
             new Section("Other protocols", "http\\..*|(json|resp|etcd)\\.port|resp\\.databases|etcd\\.keyspace.*"),
-            new Section("TLS", "tls\\.((cert|key|ca)-file|mode|client-cert)"));
+            new Section("TLS", "key|tls\\.(hosts|(cert|key|ca)-file|mode|client-cert)|auth\\.mode"));
 
     private record Section(String title, String keyPattern) {}
 

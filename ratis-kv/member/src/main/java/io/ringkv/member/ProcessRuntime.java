@@ -21,6 +21,7 @@ import io.ringkv.process.RunFile;
 import io.ringkv.process.address.FormerAddress;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.process.tls.Exposure;
 import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.raft.RaftTls;
 import io.ringkv.rpc.ClusterSummary;
@@ -108,7 +109,11 @@ public final class ProcessRuntime<I> {
         this.tls = ProcessTls.open(config.tls(), config.listenHost(), config.advertiseHost());
         tls.reloadIn(newLane());
         this.directory = openDirectory.run(closing);
+        Exposure.record(config.tls(), directory.path());
         this.access = closing.add(new AccessControl(directory, role == Role.SERVER, clock, wallClock));
+        if (config.tls().requiresAuthentication()) {
+            access.requireAuthentication();
+        }
         this.loops = tls.outgoing(closing.add(config.eventLoops().get()));
         this.waiting = new WaitReason(clock);
         health.explainWith(waiting::text);
@@ -244,10 +249,6 @@ public final class ProcessRuntime<I> {
         ClusterIdWatch watch = closing.add(new ClusterIdWatch(advertised, config.join(), maps, loops));
         clusterIds = watch;
         metrics.addSource(watch::sample);
-        metrics.addSource(samples -> samples.gauge(
-                "ringkv_exposed_keyspaces",
-                "Protected keyspaces that need no user on the other ports",
-                access.policy().exposed().size()));
         metrics.addSource(samples -> gateway.refusedCommands()
                 .all()
                 .forEach((command, count) -> samples.counter(
@@ -307,7 +308,7 @@ public final class ProcessRuntime<I> {
     /** The same for the Raft port and Ratis' connections. */
     public RaftTls raftTls() {
         return new RaftTls(
-                tls.members(), tls.mode().acceptsPlaintext(), tls.mode().connectsWithTls());
+                tls.members(), tls.mode().acceptsPlaintext(), tls.mode().connectsWithTls(), tls::admits);
     }
 
     public DataDirectory<I> directory() {

@@ -10,12 +10,15 @@ import io.ringkv.manager.main.ManagerProcess;
 import io.ringkv.member.NodeHost;
 import io.ringkv.member.StartState;
 import io.ringkv.process.config.Config;
+import io.ringkv.process.tls.ClusterKey;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.main.ServerProcess;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -59,6 +62,7 @@ public final class NodeProcess implements RunningProcess {
     public static NodeProcess start(
             Config config, Function<Config, ServerProcess> startServer, UnaryOperator<ManagerConfig> adaptManager) {
         NodeSettings settings = new NodeSettings(config, NodeAddress.Network.SYSTEM);
+        settings.keyToCreate().ifPresent(NodeProcess::createKey);
         ManagerConfig manager = adaptManager.apply(settings.manager());
         // Refuses a directory of a newer release before the server can change anything in it.
         ManagerFormatCheck.run(manager.dataDirectory());
@@ -79,6 +83,14 @@ public final class NodeProcess implements RunningProcess {
             server.closeQuickly();
             throw e;
         }
+    }
+
+    private static void createKey(Path key) {
+        List<Path> files = ClusterKey.complete(key, Instant.now(), new SecureRandom());
+        LOG.info(
+                "event=cluster-key-created files={} advice=\"Clients need ca.crt and a user, such as that of admin.pem."
+                        + " Further nodes need the key\"",
+                files);
     }
 
     private void managerFailed(RingKvException reason) {

@@ -16,6 +16,7 @@ import io.ringkv.process.config.Origin;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
 import io.ringkv.process.config.Settings;
+import io.ringkv.process.tls.TlsConfig;
 import io.ringkv.rpc.RestoreOffer;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.identity.ServerIdentity;
@@ -31,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -74,8 +76,8 @@ public final class NodeSettings {
             SettingTypes.text(),
             "",
             "Address to listen on. If empty, it is this host's entry in peers or join (all interfaces if that is a name), or"
-                    + " else the address that reaches peers or join, or else default-listen-host. Connections are encrypted"
-                    + " only if tls.cert-file is set.");
+                    + " else the address that reaches peers or join, or else default-listen-host. Any other than loopback needs"
+                    + " a key, the TLS files or tls.mode off.");
     private static final Setting<String> DEFAULT_LISTEN_HOST = Setting.of(
             "default-listen-host",
             SettingTypes.oneOf("127.0.0.1", ALL_INTERFACES),
@@ -162,9 +164,6 @@ public final class NodeSettings {
             listen = config.get(DEFAULT_LISTEN_HOST);
             if (ProcessSettings.isWildcard(listen)) {
                 advertise = advertise.isEmpty() ? network.ownAddress() : advertise;
-                LOG.warn(
-                        "event=no-authentication advice=\"This node listens on all interfaces, and has no authentication until"
-                                + " you run ringkv auth enable; see docs/operate/users.md\"");
             }
         }
         if (!others.isEmpty() && advertise.isEmpty() && (listen.isEmpty() || ProcessSettings.isWildcard(listen))) {
@@ -232,6 +231,11 @@ public final class NodeSettings {
                 config.get(AT).isEmpty() ? null : PointChoice.parseTime(config.get(AT), InstantSource.system()), "", 0);
     }
 
+    /** The default key that this node has to create: it is new, and names no cluster whose key it could need. */
+    Optional<Path> keyToCreate() {
+        return others.isEmpty() && !hasCluster() ? TlsConfig.missingDefaultKey(config) : Optional.empty();
+    }
+
     /** Whether the data directory belongs to a cluster. */
     boolean hasCluster() {
         return registered != null;
@@ -249,6 +253,11 @@ public final class NodeSettings {
         return ProcessSettings.isLoopback(advertised) || advertised.matches("[0-9.]+|.*:.*")
                 ? advertised
                 : ALL_INTERFACES;
+    }
+
+    /** Parses an entry of {@code peers} for nodes on the default port. */
+    public static HostPort parsePeer(String text) {
+        return NodeAddress.parse(text, BASE_PORT.defaultValue());
     }
 
     private static List<HostPort> addresses(Config config, Setting<List<String>> setting) {

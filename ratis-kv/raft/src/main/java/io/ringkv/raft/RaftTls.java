@@ -1,8 +1,10 @@
 package io.ringkv.raft;
 
 import io.ringkv.rpc.tls.TlsMaterial;
+import java.net.SocketAddress;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -15,6 +17,7 @@ import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
 import org.apache.ratis.thirdparty.io.netty.buffer.ByteBufAllocator;
+import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
@@ -30,24 +33,34 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftTls {
     /** Plaintext. */
-    public static final RaftTls OFF = new RaftTls(null, true, false);
+    public static final RaftTls OFF = new RaftTls(null, true, false, (local, remote) -> true);
 
     private final @Nullable Supplier<TlsMaterial> latest;
     private final boolean acceptsPlaintext;
     private final boolean connectsWithTls;
+    private final BiPredicate<SocketAddress, SocketAddress> admits;
     private volatile @Nullable Contexts built;
 
     /** One version of the certificates, in the form that Ratis' Netty needs. */
     private static final class Contexts {
         private final TlsMaterial members;
-        private final SslContext server;
         private final SslContext client;
 
         Contexts(TlsMaterial members) {
             this.members = members;
-            var own = Objects.requireNonNull(members.own());
-            this.server = build(SslContextBuilder.forServer(own).clientAuth(ClientAuth.REQUIRE), members);
-            this.client = build(SslContextBuilder.forClient().keyManager(own), members);
+            this.client =
+                    build(SslContextBuilder.forClient().keyManager(Objects.requireNonNull(members.own())), members);
+        }
+
+        /**
+         * A context of its own for each connection has no session and no ticket key that a peer could resume, so every
+         * handshake verifies a certificate. Ratis' Netty has an advisory about resumed sessions.
+         */
+        SslContext newServer() {
+            return build(
+                    SslContextBuilder.forServer(Objects.requireNonNull(members.own()))
+                            .clientAuth(ClientAuth.REQUIRE),
+                    members);
         }
 
         private static SslContext build(SslContextBuilder builder, TlsMaterial members) {
@@ -65,8 +78,16 @@ public final class RaftTls {
         }
     }
 
-    /** @param latest trusts only members, and is asked for each connection; null without TLS */
-    public RaftTls(@Nullable Supplier<TlsMaterial> latest, boolean acceptsPlaintext, boolean connectsWithTls) {
+    /**
+     * @param latest trusts only members, and is asked for each connection; null without TLS
+     * @param admits whether a connection with this local and remote address may go on
+     */
+    public RaftTls(
+            @Nullable Supplier<TlsMaterial> latest,
+            boolean acceptsPlaintext,
+            boolean connectsWithTls,
+            BiPredicate<SocketAddress, SocketAddress> admits) {
+        this.admits = admits;
         this.latest = latest;
         this.acceptsPlaintext = acceptsPlaintext;
         this.connectsWithTls = connectsWithTls;
@@ -94,6 +115,11 @@ public final class RaftTls {
         return connectsWithTls ? builder.sslContext(new RenewedContext()) : builder.usePlaintext();
     }
 
+    /** Whether an accepted connection may go on. */
+    public boolean admits(Channel connection) {
+        return admits.test(connection.localAddress(), connection.remoteAddress());
+    }
+
     /** The first handler of an accepted connection. */
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
         if (latest == null) {
@@ -103,10 +129,10 @@ public final class RaftTls {
             @Override
             public void channelRead(ChannelHandlerContext context, Object message) {
                 ByteBuf bytes = (ByteBuf) message;
-                ProtocolNegotiator chosen =
-                        acceptsPlaintext && bytes.getByte(bytes.readerIndex()) != TlsMaterial.HANDSHAKE_RECORD
-                                ? InternalProtocolNegotiators.serverPlaintext()
-                                : InternalProtocolNegotiators.serverTls(contexts().server);
+                ProtocolNegotiator chosen = acceptsPlaintext
+                                && bytes.getByte(bytes.readerIndex()) != TlsMaterial.HANDSHAKE_RECORD
+                        ? InternalProtocolNegotiators.serverPlaintext()
+                        : InternalProtocolNegotiators.serverTls(contexts().newServer());
                 context.pipeline().replace(this, null, chosen.newHandler(grpc));
                 context.pipeline().fireUserEventTriggered(InternalProtocolNegotiationEvent.getDefault());
                 context.pipeline().fireChannelRead(bytes);

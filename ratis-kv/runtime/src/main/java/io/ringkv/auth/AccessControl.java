@@ -2,7 +2,6 @@ package io.ringkv.auth;
 
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
-import com.google.protobuf.ByteString;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.ringkv.auth.rules.AccessChanges;
@@ -31,12 +30,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.InstantSource;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
@@ -117,7 +112,6 @@ public final class AccessControl implements SignIn, AutoCloseable {
             AccessRules stored = AccessRulesFile.read(directory);
             enforcement.policy = new Policy(stored);
             storedVersion = stored.getVersion();
-            logExposure(Policy.NONE, enforcement.policy);
             enforcement.isCurrent = !isServer || !AccessChanges.hasAdmin(stored);
         } catch (IOException e) {
             enforcement.isCurrent = e instanceof NoSuchFileException && !wereStored;
@@ -127,6 +121,19 @@ public final class AccessControl implements SignIn, AutoCloseable {
                         e.toString());
             }
         }
+    }
+
+    /**
+     * Makes this process check rights even while the rules say that authentication is disabled. Call it before it
+     * serves.
+     */
+    public void requireAuthentication() {
+        enforcement.isRequired = true;
+    }
+
+    /** Whether this process checks rights on the etcd ports of a keyspace or, if the name is empty, anywhere else. */
+    public boolean checksRightsIn(String keyspace) {
+        return enforcement.checksRights(policy(), keyspace);
     }
 
     /** Builds the whole rules in force, with their secrets. */
@@ -149,7 +156,6 @@ public final class AccessControl implements SignIn, AutoCloseable {
         if (newer.isEnabled() != before.isEnabled() || versionLines.tryTake("", 1, nanoClock.nanos())) {
             LOG.info("event=access-rules version={} enabled={}", newer.version(), newer.isEnabled());
         }
-        logExposure(before, newer);
         if (!newer.memberSecret().equals(before.memberSecret())) {
             listeners.forEach(Runnable::run);
         }
@@ -171,16 +177,6 @@ public final class AccessControl implements SignIn, AutoCloseable {
         }
         if (policy().version() >= delta.getRules().getVersion()) {
             confirm();
-        }
-    }
-
-    private static void logExposure(Policy before, Policy after) {
-        List<ByteString> exposed = after.exposedSince(before);
-        if (!exposed.isEmpty()) {
-            LOG.warn(
-                    "event=keyspaces-exposed reason=\"{}\" advice=\"{}\"",
-                    KeyspaceRules.describeExposure(exposed),
-                    KeyspaceRules.EXPOSURE_ADVICE);
         }
     }
 
@@ -221,7 +217,6 @@ public final class AccessControl implements SignIn, AutoCloseable {
             write(file, StandardOpenOption.APPEND, record);
             appendedBytes += record.length;
         } else {
-            closeDirectoryToOthers();
             Path temporary = directory.resolve(AccessRulesFile.NAME + ".new");
             write(
                     temporary,
@@ -237,18 +232,6 @@ public final class AccessControl implements SignIn, AutoCloseable {
         try (FileChannel channel = AuditLog.openPrivate(file, mode)) {
             Channels.newOutputStream(channel).write(bytes);
             channel.force(true);
-        }
-    }
-
-    /** Ratis and the stores create files by the umask, and a manager's log has the same secrets as the rules. */
-    private void closeDirectoryToOthers() {
-        try {
-            Set<PosixFilePermission> permissions = new HashSet<>(Files.getPosixFilePermissions(directory));
-            if (permissions.removeAll(PosixFilePermissions.fromString("------rwx"))) {
-                Files.setPosixFilePermissions(directory, permissions);
-            }
-        } catch (IOException | UnsupportedOperationException e) {
-            LOG.warn("event=data-directory-not-private reason=\"{}\" advice=\"Run chmod o= on it\"", e.toString());
         }
     }
 

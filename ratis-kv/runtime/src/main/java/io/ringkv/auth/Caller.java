@@ -161,7 +161,7 @@ public final class Caller {
         }
         Checked last = checked;
         return (last != null && last.policy == policy)
-                || (!policy.checksRightsIn(keyspace) && !userExists())
+                || (!access.checksRights(policy, keyspace) && !userExists())
                 || !proved().user().isEmpty();
     }
 
@@ -181,7 +181,7 @@ public final class Caller {
 
     /** Whether authentication is enabled and the caller has proved to be a user. */
     public boolean isSignedInUser() {
-        return access.policy.checksRightsIn(keyspace) && userExists() && isAccepted();
+        return access.checksRights(access.policy, keyspace) && userExists() && isAccepted();
     }
 
     /** Whose share of a table this caller uses. All who have not signed in have one together; members need none. */
@@ -189,7 +189,7 @@ public final class Caller {
         if (isSignedInUser()) {
             return tag;
         }
-        return access.policy.checksRightsIn(keyspace) && !isAccepted() ? Integer.valueOf(0) : null;
+        return access.checksRights(access.policy, keyspace) && !isAccepted() ? Integer.valueOf(0) : null;
     }
 
     /** Whether the rules have the user that the caller claims to be. */
@@ -234,6 +234,11 @@ public final class Caller {
                 .build();
     }
 
+    /** Whether the caller has proved the password, token or certificate of a user, also while nobody needs one. */
+    public boolean isProved() {
+        return !proved().user().isEmpty();
+    }
+
     public boolean isEncrypted() {
         return encrypted;
     }
@@ -268,7 +273,7 @@ public final class Caller {
             throw new RingKvException(
                     ErrorCode.STARTING, "This process waits for a manager to say whether authentication is enabled");
         }
-        if (!policy.checksRightsIn(keyspace)) {
+        if (!access.checksRights(policy, keyspace)) {
             return Rights.UNCHECKED;
         }
         Checked last = checked;
@@ -297,7 +302,7 @@ public final class Caller {
      */
     synchronized CompletableFuture<ByteString> prepare(boolean vouches) {
         Policy policy = access.policy;
-        if (claim.needsHash() && (policy.checksRightsIn(keyspace) || (vouches && userExists()))) {
+        if (claim.needsHash() && (access.checksRights(policy, keyspace) || (vouches && userExists()))) {
             try {
                 proof = access.authenticator.prove(policy, claim, host, this::hasLeft);
             } catch (RingKvException e) {
@@ -310,6 +315,18 @@ public final class Caller {
 
     private synchronized Rights signIn(Policy policy) {
         Rights rights = policy.rightsOf(claim, proof.getNow(ByteString.EMPTY));
+        if (rights == null
+                && access.isRequired
+                && !policy.isEnabled()
+                && !claim.user().isEmpty()
+                && !userExists()) {
+            // The user may be about to be added, to be restored, or to reach a process that is joining.
+            throw RingKvException.builder(ErrorCode.STARTING)
+                    .sentence("This process does not know the cluster's first admin yet, and serves only members")
+                    .advice("That ends once the cluster is formed or restored. To bootstrap it, or to add the first"
+                            + " admin yourself, pass --cluster-key or a member's certificate")
+                    .build();
+        }
         if (rights == null && claim.needsHash()) {
             proof = access.authenticator.prove(policy, claim, host, this::hasLeft);
             if (!proof.isDone()) {

@@ -21,10 +21,17 @@ final class Enforcement {
     /** Whether the leading manager has confirmed the policy since this process started. */
     volatile boolean isConfirmed;
 
+    /** Whether rights are checked whatever the policy says, so that only members are served before the first user. */
+    volatile boolean isRequired;
+
     Enforcement(Authenticator authenticator, AuditLog audit, NanoClock clock) {
         this.authenticator = authenticator;
         this.audit = audit;
         this.openDeletions = new OpenDeletions(audit, clock);
+    }
+
+    boolean checksRights(Policy present, String keyspace) {
+        return isRequired || present.checksRightsIn(keyspace);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.ringkv.process;
 
+import com.google.common.collect.Sets;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -11,10 +12,16 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The data directory of one process, locked against others while it is open. It holds
@@ -34,8 +41,13 @@ public final class DataDirectory<I> implements AutoCloseable {
 
     public static final String IDENTITY = "identity";
 
-    /** The only files allowed in a directory without an identity, which is written right after the lock is taken. */
-    private static final List<String> BEFORE_IDENTITY = List.of("lock", IDENTITY, IDENTITY + ".new");
+    private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
+
+    /**
+     * The only files allowed in a directory without an identity, which is written right after the lock is taken. The
+     * image keeps its cluster key in {@code keys} of its volume, which may be the data directory.
+     */
+    private static final List<String> BEFORE_IDENTITY = List.of("lock", IDENTITY, IDENTITY + ".new", "keys");
 
     private static final String ACCESS_RULES_KEY = "access-rules";
 
@@ -72,6 +84,7 @@ public final class DataDirectory<I> implements AutoCloseable {
         try {
             DurableFiles.createDirectories(path);
             refuseForeign(path, format);
+            closeToOthers(path);
             DirectoryLock lock = DirectoryLock.take(path);
             try {
                 return new DataDirectory<>(path, format, lock, readOrCreate(path, format, fresh));
@@ -103,6 +116,22 @@ public final class DataDirectory<I> implements AutoCloseable {
             return read(directory, directory.resolve(IDENTITY), format).level();
         } catch (IOException | RingKvException noneOrUnusable) {
             return 0;
+        }
+    }
+
+    /**
+     * Ratis and the stores create their files by the umask, so only the directory keeps them private. If it is closed
+     * to others already, its operator has chosen the rights of its group.
+     */
+    private static void closeToOthers(Path path) {
+        try {
+            Set<PosixFilePermission> present = Files.getPosixFilePermissions(path);
+            if (!Collections.disjoint(present, PosixFilePermissions.fromString("------rwx"))) {
+                Files.setPosixFilePermissions(
+                        path, Sets.intersection(present, PosixFilePermissions.fromString("rwx------")));
+            }
+        } catch (IOException | UnsupportedOperationException e) {
+            LOG.warn("event=data-directory-not-private reason=\"{}\" advice=\"Run chmod o= on it\"", e.toString());
         }
     }
 

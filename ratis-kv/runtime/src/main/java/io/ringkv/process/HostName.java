@@ -25,6 +25,11 @@ public final class HostName {
         return of(HostPort.parse(clientAddress).host(), () -> Machine.NAME);
     }
 
+    /** This machine's name, which may be empty. May block on the first call. */
+    public static String ofMachine() {
+        return Machine.NAME.strip();
+    }
+
     static String of(String advertised, Supplier<String> machine) {
         boolean isName = !advertised.matches("(?i)[0-9.]+|.*:.*|localhost");
         String name = (isName ? advertised : machine.get()).split("\\.", 2)[0].replaceAll("[^\\w-]", "");

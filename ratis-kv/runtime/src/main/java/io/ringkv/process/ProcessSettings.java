@@ -20,7 +20,7 @@ public final class ProcessSettings {
             "listen-host",
             SettingTypes.text(),
             "127.0.0.1",
-            "Address to listen on. Connections are encrypted only if tls.cert-file is set.");
+            "Address to listen on. Any other than loopback needs a key, the TLS files or tls.mode off.");
 
     /** Lower bound of the election timeout. */
     public static final Setting<Duration> ELECTION_TIMEOUT_MIN = Setting.of(

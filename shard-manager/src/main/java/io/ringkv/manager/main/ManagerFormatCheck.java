@@ -10,6 +10,8 @@ import io.ringkv.manager.state.message.UnreadableLogException;
 import io.ringkv.member.FormatCheck;
 import io.ringkv.member.migration.OlderClusterCheck;
 import io.ringkv.process.DataDirectory;
+import io.ringkv.process.tls.Exposure;
+import io.ringkv.process.tls.Exposure.Membership;
 import io.ringkv.rpc.support.HostPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,10 +35,15 @@ public final class ManagerFormatCheck {
         }
     }
 
-    /** Runs the {@link OlderClusterCheck} with the peers in the settings and in the data directory. */
-    static void refuseOlderCluster(ManagerConfig config) {
+    /** Runs the checks of {@link Exposure} and {@link OlderClusterCheck} with what the data directory knows. */
+    static void checkCluster(ManagerConfig config) {
         Path directory = config.dataDirectory();
         ManagerIdentity identity = DataDirectory.peek(directory, new ManagerIdentityFormat());
+        Exposure.check(
+                config.tls(),
+                config.listenHost(),
+                directory,
+                identity == null || identity.cluster() == null ? Membership.NONE : Membership.WITH_OTHERS);
         List<String> peers = new ArrayList<>(Lists.transform(config.process().join(), HostPort::toString));
         if (identity != null && identity.bootstrapRecord() != null) {
             peers.addAll(identity.bootstrapRecord().clientAddresses());

@@ -16,6 +16,7 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.manager.bootstrap.Bootstrap;
 import io.ringkv.manager.bootstrap.ClusterBeacon;
+import io.ringkv.manager.bootstrap.FirstUsers;
 import io.ringkv.manager.bootstrap.Formation;
 import io.ringkv.manager.bootstrap.FormationSettings;
 import io.ringkv.manager.bootstrap.JoinPreparation;
@@ -196,6 +197,9 @@ public final class ManagerProcess implements AutoCloseable {
         if (node == null) {
             gateway.heldPorts().open();
         }
+        if (config.tls().addsFirstUsers()) {
+            new FirstUsers(config.tls(), raft, gateway::client).start(runtime.newLane());
+        }
     }
 
     /**
@@ -227,7 +231,7 @@ public final class ManagerProcess implements AutoCloseable {
             ManagerConfig config, @Nullable Node node, NanoClock clock, InstantSource wallClock) {
         ManagerFormatCheck.run(config.dataDirectory());
         if (node == null) {
-            ManagerFormatCheck.refuseOlderCluster(config);
+            ManagerFormatCheck.checkCluster(config);
         }
         return ProcessRuntime.start(Role.MANAGER, closing -> {
             ManagerProcess process = new ManagerProcess(config, node, clock, wallClock, closing);
@@ -329,7 +333,8 @@ public final class ManagerProcess implements AutoCloseable {
         ClusterService cluster =
                 closing.add(new ClusterService(control, members, maps, this::identity, loops.next(), channels));
         KnownAddresses addresses = KnownAddresses.read(directory.path());
-        AccessDistribution rules = new AccessDistribution(control, raft::state, accessDeltas, wallClock);
+        AccessDistribution rules =
+                new AccessDistribution(control, raft::state, accessDeltas, runtime.tls()::status, wallClock);
         peer.serve(new CoordinationService(
                         control, members, new JoinPreparation(membership, addresses::write, worker), rules)
                 .bindService());

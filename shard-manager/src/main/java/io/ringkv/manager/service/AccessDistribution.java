@@ -21,8 +21,10 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.RegisterReply;
+import io.ringkv.rpc.TlsStatus;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Secrets;
+import io.ringkv.support.health.OpenPorts;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -47,6 +49,7 @@ public final class AccessDistribution {
     private final ManagerControl control;
     private final Supplier<ClusterState> state;
     private final AccessDeltas deltas;
+    private final Supplier<TlsStatus> tls;
     private final InstantSource wallClock;
     private final Map<Long, Long> versionsByServer = new ConcurrentHashMap<>();
     private final Set<Waiter> waiting = ConcurrentHashMap.newKeySet();
@@ -54,8 +57,14 @@ public final class AccessDistribution {
     /** Waits until all servers have stored this version of the rules, or a later one. */
     private record Waiter(long version, CompletableFuture<Boolean> stored) {}
 
+    /** @param tls that of this manager */
     public AccessDistribution(
-            ManagerControl control, Supplier<ClusterState> state, AccessDeltas deltas, InstantSource wallClock) {
+            ManagerControl control,
+            Supplier<ClusterState> state,
+            AccessDeltas deltas,
+            Supplier<TlsStatus> tls,
+            InstantSource wallClock) {
+        this.tls = tls;
         this.wallClock = wallClock;
         this.deltas = deltas;
         this.control = control;
@@ -114,7 +123,7 @@ public final class AccessDistribution {
     }
 
     /** Makes a change, and briefly waits for the servers, so that the caller's next request normally sees it. */
-    CompletionStage<ChangeReply> change(ChangeRequest request, boolean isEncrypted) {
+    CompletionStage<ChangeReply> change(ChangeRequest request) {
         AccessChange change = request.getChangeAccess();
         // Only the leader hears the servers; any other manager is refused at once.
         boolean waitsBefore = (change.getSetEnabled() || change.getSetProtected()) && !versionsByServer.isEmpty();
@@ -126,8 +135,7 @@ public final class AccessDistribution {
                 .thenApply(reply -> reply.toBuilder()
                         .setAccessVersion(state.get().access().version())
                         .build())
-                .thenCompose(
-                        reply -> awaitServers(afterMillis).thenApply(after -> withNotices(reply, change, isEncrypted)));
+                .thenCompose(reply -> awaitServers(afterMillis).thenApply(after -> withNotices(reply, change)));
     }
 
     /**
@@ -146,6 +154,12 @@ public final class AccessDistribution {
                     .sentence("The client changes the users of keyspace " + change.getName()
                             + " without recording the deletion of a keyspace of that name, so the users are unchanged")
                     .advice("Upgrade the client, and try again")
+                    .build();
+        }
+        if (change.hasSetEnabled() && !change.getSetEnabled() && tls.get().getAudience() == TlsStatus.Audience.USERS) {
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence("TLS implies authentication, so it stays enabled")
+                    .advice("To serve everybody who reaches a port, first restart all nodes with auth.mode optional")
                     .build();
         }
         long floor = servers(present).mapToLong(this::versionOf).max().orElse(0);
@@ -182,7 +196,7 @@ public final class AccessDistribution {
         return dated.build();
     }
 
-    private ChangeReply withNotices(ChangeReply reply, AccessChange change, boolean isEncrypted) {
+    private ChangeReply withNotices(ChangeReply reply, AccessChange change) {
         ChangeReply.Builder complete = reply.toBuilder();
         List<String> behind = behind(state.get());
         if (!behind.isEmpty()) {
@@ -190,10 +204,9 @@ public final class AccessDistribution {
                     "These servers have not confirmed the change yet, and apply it when they reach a manager: "
                             + String.join(", ", behind) + ". See ringkv auth status.");
         }
-        if (change.getSetEnabled() && !isEncrypted) {
+        if (change.getSetEnabled() && OpenPorts.acceptsPlaintextFromOthers(tls.get())) {
             complete.addNotices(
-                    "Warning: without TLS, passwords cross the network in plaintext, and anybody who reaches a"
-                            + " peer or Raft port bypasses authentication.");
+                    "Warning: " + OpenPorts.despiteAuthentication(state.get().shardMap()) + ".");
         }
         if (change.hasSetEnabled()) {
             KeyspaceRules.warning(state.get().access().exposed()).ifPresent(complete::addNotices);

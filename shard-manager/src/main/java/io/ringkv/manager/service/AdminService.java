@@ -86,8 +86,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     private CompletionStage<ChangeReply> own(ChangeRequest request) {
         if (request.hasChangeAccess()) {
-            Caller caller = Caller.current();
-            return access.change(request, caller != null && caller.isEncrypted());
+            return access.change(request);
         }
         return MemberControl.concerns(request) ? members.change(request) : control.change(request);
     }

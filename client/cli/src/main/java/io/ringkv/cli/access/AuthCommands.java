@@ -49,7 +49,10 @@ public final class AuthCommands {
 
     @Command(
             name = "disable",
-            description = {"Allow everything to everybody. Users and roles are kept."},
+            description = {
+                "Allow everything to everybody. Users and roles are kept.",
+                "With TLS, it needs auth.mode optional."
+            },
             footer = {"", "Example:", "  ringkv auth disable --user root"})
     static final class Disable extends AccessCommand {
         @Override

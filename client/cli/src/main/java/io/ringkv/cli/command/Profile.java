@@ -30,7 +30,9 @@ public record Profile(
         String endpoints, @Nullable Duration timeout, Map<String, String> tls, Map<String, String> credentials) {
     static final Profile NONE = new Profile("", null, Map.of(), Map.of());
 
-    private static final String DEFAULT_NAME = "default";
+    /** The name of the profile that applies unless another is named. */
+    public static final String DEFAULT_NAME = "default";
+
     private static final int FILE_BYTES_MAX = 64 * 1024;
 
     /**
@@ -41,20 +43,12 @@ public record Profile(
      */
     public static Profile read(String name, Map<String, String> environment) {
         String home = environment.getOrDefault("HOME", "");
-        String base = environment.getOrDefault("XDG_CONFIG_HOME", "");
-        if (base.isEmpty() && home.isEmpty()) {
-            if (name.isEmpty()) {
-                return NONE;
-            }
-            throw new RingKvException(
-                    ErrorCode.INVALID_ARGUMENT, "A profile needs the variable HOME or XDG_CONFIG_HOME");
+        if (name.isEmpty()
+                && home.isEmpty()
+                && environment.getOrDefault("XDG_CONFIG_HOME", "").isEmpty()) {
+            return NONE;
         }
-        if (name.contains("/")) {
-            throw new RingKvException(
-                    ErrorCode.INVALID_ARGUMENT, "\"" + name + "\" is a path, not the name of a profile");
-        }
-        Path file = (base.isEmpty() ? Path.of(home, ".config") : Path.of(base))
-                .resolve("ringkv/profiles/" + (name.isEmpty() ? DEFAULT_NAME : name) + ".conf");
+        Path file = fileOf(name.isEmpty() ? DEFAULT_NAME : name, environment);
         if (!Files.exists(file)) {
             if (name.isEmpty()) {
                 return NONE;
@@ -70,6 +64,25 @@ public record Profile(
             throw invalid(file.toString(), "It sets no endpoints");
         }
         return profile;
+    }
+
+    /**
+     * Where a profile is kept.
+     *
+     * @throws RingKvException if the name is a path, or the user has no configuration directory
+     */
+    public static Path fileOf(String name, Map<String, String> environment) {
+        String home = environment.getOrDefault("HOME", "");
+        String base = environment.getOrDefault("XDG_CONFIG_HOME", "");
+        if (base.isEmpty() && home.isEmpty()) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "A profile needs the variable HOME or XDG_CONFIG_HOME");
+        }
+        if (name.contains("/")) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "\"" + name + "\" is a path, not the name of a profile");
+        }
+        return (base.isEmpty() ? Path.of(home, ".config") : Path.of(base)).resolve("ringkv/profiles/" + name + ".conf");
     }
 
     private static String text(Path file) {

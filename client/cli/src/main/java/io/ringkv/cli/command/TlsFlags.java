@@ -3,10 +3,12 @@ package io.ringkv.cli.command;
 import io.ringkv.client.TlsOptions;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
 /** The options that name a command's TLS files. */
@@ -16,6 +18,9 @@ public final class TlsFlags {
             Map.of("tls-ca", "RINGKV_TLS_CA", "tls-cert", "RINGKV_TLS_CERT", "tls-key", "RINGKV_TLS_KEY");
 
     static final String OFF = "off";
+
+    /** Where the package and the image keep the key of their node, unless {@code RINGKV_DEFAULT_KEY} names others. */
+    private static final String LOCAL_KEYS = "/etc/ringkv/cluster.key,/var/lib/ringkv/keys/cluster.key";
 
     @Option(
             names = "--tls-ca",
@@ -39,9 +44,19 @@ public final class TlsFlags {
             description = "Its private key. Default: RINGKV_TLS_KEY, or the profile's.")
     private String key = "";
 
-    /** The files that flags name, by the key in a profile. */
-    public Map<String, String> given() {
-        Map<String, String> files = new HashMap<>(Map.of("tls-ca", ca, "tls-cert", certificate, "tls-key", key));
+    @Option(
+            names = "--cluster-key",
+            order = HelpLayout.ORDER_CONNECTION,
+            paramLabel = "FILE",
+            description =
+                    "Connect as a member, with all rights. Default: RINGKV_KEY or, without other TLS settings, the"
+                            + " key of this machine's package or image if it is readable.")
+    private String clusterKey = "";
+
+    /** The files that flags name, by the key of the setting that a process has for each. */
+    public Map<String, String> asSettings() {
+        Map<String, String> files = new HashMap<>(
+                Map.of("tls.ca-file", ca, "tls.cert-file", certificate, "tls.key-file", key, "key", clusterKey));
         files.values().removeIf(file -> file.isEmpty() || ca.equals(OFF));
         return files;
     }
@@ -62,7 +77,7 @@ public final class TlsFlags {
                 variables.put(name, environment.get(variable));
             }
         });
-        Map<String, String> defaults = variables.isEmpty() ? profile.tls() : variables;
+        Map<String, String> defaults = defaults(variables, environment, profile);
         String caFile = ca.isEmpty() ? defaults.getOrDefault("tls-ca", "") : ca;
         Optional<Path> certificateFile = file(certificate, defaults, "tls-cert");
         Optional<Path> keyFile = file(key, defaults, "tls-key");
@@ -74,6 +89,34 @@ public final class TlsFlags {
                     ErrorCode.INVALID_ARGUMENT, "A client certificate needs --tls-ca, to verify the servers");
         }
         return Optional.of(new TlsOptions(Path.of(caFile), certificateFile, keyFile));
+    }
+
+    private Map<String, String> defaults(
+            Map<String, String> variables, Map<String, String> environment, Profile profile) {
+        String keyVariable = environment.getOrDefault("RINGKV_KEY", "");
+        if (!clusterKey.isEmpty()) {
+            return asMember(clusterKey);
+        } else if (!variables.isEmpty()) {
+            return variables;
+        } else if (!keyVariable.isBlank() && ca.isEmpty()) {
+            return asMember(keyVariable);
+        } else if (!ca.isEmpty()
+                || !profile.tls().isEmpty()
+                || !profile.endpoints().isEmpty()) {
+            return profile.tls();
+        }
+        return Stream.of(environment
+                        .getOrDefault("RINGKV_DEFAULT_KEY", LOCAL_KEYS)
+                        .split(","))
+                .filter(file -> !file.isEmpty() && Files.isReadable(Path.of(file)))
+                .findFirst()
+                .map(TlsFlags::asMember)
+                .orElse(Map.of());
+    }
+
+    /** A cluster key has the CA, and a member's certificate with its private key. */
+    private static Map<String, String> asMember(String file) {
+        return Map.of("tls-ca", file, "tls-cert", file, "tls-key", file);
     }
 
     private static Optional<Path> file(String flag, Map<String, String> defaults, String name) {

@@ -1,5 +1,6 @@
 package io.ringkv.cli.doctor;
 
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.PasswordHash;
@@ -7,6 +8,7 @@ import io.ringkv.rpc.SignInStatus;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Passwords;
+import io.ringkv.support.health.OpenPorts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -18,26 +20,31 @@ final class AccessChecks {
 
     private AccessChecks() {}
 
-    /** No finding while neither the cluster nor a keyspace has it enabled. */
-    static List<DoctorFinding> of(SignInStatus self) {
-        if (self.getExposedKeyspacesCount() > 0) {
-            return List.of(DoctorFinding.warning(
-                    "authentication",
-                    KeyspaceRules.describeExposure(self.getExposedKeyspacesList()),
-                    "Anybody who reaches the client or HTTP port can read and change those keys, and replace the password of root.",
-                    KeyspaceRules.EXPOSURE_ADVICE));
+    /** No finding while it is disabled in a cluster that admits only its own account or the holders of certificates. */
+    static List<DoctorFinding> of(SignInStatus self, TlsChecks tls, ShardMap map) {
+        if (self.getEnabled()) {
+            return List.of(
+                    tls.acceptsPlaintextFromOthers()
+                            ? DoctorFinding.warning(
+                                    "authentication",
+                                    "enabled, but without TLS",
+                                    OpenPorts.despiteAuthentication(map) + ".",
+                                    "Turn on TLS, and then replace all passwords and tokens.")
+                            : DoctorFinding.ok(
+                                    "authentication", self.getEncrypted() ? "enabled, over TLS" : "enabled"));
         }
-        if (!self.getEnabled()) {
+        List<String> open = tls.servingEverybody();
+        if (open.isEmpty() && self.getExposedKeyspacesCount() == 0) {
             return List.of();
         }
-        return List.of(
-                self.getEncrypted()
-                        ? DoctorFinding.ok("authentication", "enabled, over TLS")
-                        : DoctorFinding.warning(
-                                "authentication",
-                                "enabled, but without TLS",
-                                "Passwords cross the network in plaintext, and anybody who reaches a peer or Raft port bypasses authentication.",
-                                "Turn on TLS, and then replace all passwords and tokens."));
+        return List.of(DoctorFinding.warning(
+                "authentication",
+                self.getExposedKeyspacesCount() > 0
+                        ? KeyspaceRules.describeExposure(self.getExposedKeyspacesList())
+                        : "disabled, so the client, HTTP, JSON lines, Redis and etcd ports of "
+                                + DoctorFinding.named(open) + " need no user",
+                "Whoever is admitted to the client or HTTP port can read and change all data, and lock out everybody else.",
+                "Add an admin (ringkv user add NAME --role admin), and run ringkv auth enable."));
     }
 
     /** Checks the passwords of the keyspaces' users. It computes a hash for each password that may be empty. */

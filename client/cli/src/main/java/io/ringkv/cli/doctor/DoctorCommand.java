@@ -83,8 +83,9 @@ public final class DoctorCommand extends ClientCommand {
                     client.blocking().status(ReadOptions.defaults().withTimeout(timeout())));
             Map<String, ProcessIdentity> managers = managers(view);
             List<DoctorFinding> findings = new ArrayList<>(ClusterChecks.of(view, suspicions(client), managers));
-            findings.addAll(TlsChecks.of(view, managers).findings(Instant.now()));
-            findings.addAll(AccessChecks.of(view.status().getSignIn()));
+            TlsChecks tls = TlsChecks.of(view, managers);
+            findings.addAll(tls.findings(Instant.now()));
+            findings.addAll(AccessChecks.of(view.status().getSignIn(), tls, shardMap(client)));
             findings.addAll(checkPasswords(client, view.status()));
             return findings;
         } catch (RingKvException e) {

@@ -3,8 +3,10 @@ package io.ringkv.cli.doctor;
 import io.ringkv.cli.status.view.ClusterView;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.TlsStatus;
+import io.ringkv.support.health.OpenPorts;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,6 +17,7 @@ import java.util.function.Predicate;
 /** Checks which processes accept plaintext, and the certificates of the others. */
 final class TlsChecks {
     private static final Duration WARNING_TIME = Duration.ofDays(30);
+    private static final Duration NO_EXPIRY = ChronoUnit.MILLENNIA.getDuration();
 
     /** By label. Leaves out the processes that have not reported their state. */
     private final Map<String, TlsStatus> processes;
@@ -56,13 +59,22 @@ final class TlsChecks {
         return findings;
     }
 
+    boolean acceptsPlaintextFromOthers() {
+        return processes.values().stream().anyMatch(OpenPorts::acceptsPlaintextFromOthers);
+    }
+
+    /** The processes that need neither a user nor a certificate while authentication is disabled. */
+    List<String> servingEverybody() {
+        return labels(status -> status.getAudience() == TlsStatus.Audience.EVERYBODY);
+    }
+
     private DoctorFinding encryption() {
         List<String> open = labels(status -> !status.getMode().equals("require"));
         if (open.isEmpty()) {
             return DoctorFinding.ok("tls", "required on all ports");
         }
-        if (processes.values().stream().allMatch(status -> status.getMode().equals("off") && !status.getExposed())) {
-            return DoctorFinding.ok("tls", "off; all processes listen only on loopback");
+        if (!acceptsPlaintextFromOthers()) {
+            return DoctorFinding.ok("tls", "off; all processes serve only their own account and root, on loopback");
         }
         return DoctorFinding.warning(
                 "tls",
@@ -72,8 +84,10 @@ final class TlsChecks {
                                 .map(process -> process.getKey() + " (tls.mode "
                                         + process.getValue().getMode() + ")")
                                 .toList()),
-                "Whoever reaches these processes or their network can read and change all data.",
-                "Move all processes to tls.mode require; see docs/operate/security.md.");
+                processes.values().stream().anyMatch(TlsStatus::getExposed)
+                        ? "Whoever reaches these processes or their network can read and change all data."
+                        : "Every account of their machine can read and change all data.",
+                "Run ringkv init, and move all processes to tls.mode require; see docs/operate/security.md.");
     }
 
     private DoctorFinding expiry(String first, Instant expiry, Instant now) {
@@ -84,6 +98,9 @@ final class TlsChecks {
                     "expired on " + DoctorFinding.named(expiringBefore(now)) + ", first at " + expiry,
                     "These processes cannot make or accept new connections.",
                     help);
+        }
+        if (expiry.isAfter(now.plus(NO_EXPIRY))) {
+            return DoctorFinding.ok("certificates", "none needs a renewal by hand");
         }
         List<String> soon = expiringBefore(now.plus(WARNING_TIME));
         return soon.isEmpty()

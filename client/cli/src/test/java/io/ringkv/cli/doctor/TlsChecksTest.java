@@ -12,8 +12,11 @@ final class TlsChecksTest {
     private static final TlsStatus OFF = TlsStatus.newBuilder().setMode("off").build();
 
     @Test
-    void warnsOfPlaintextUnlessItStaysOnLoopback() {
-        assertThat(check(OFF, OFF)).containsExactly("tls OK off; all processes listen only on loopback");
+    void warnsOfPlaintextUnlessOnlyTheOwnAccountIsServed() {
+        TlsStatus own =
+                OFF.toBuilder().setAudience(TlsStatus.Audience.OWN_ACCOUNT).build();
+        assertThat(check(own, own)).singleElement().asString().startsWith("tls OK off");
+        assertThat(check(own, OFF).get(0)).startsWith("tls WARNING");
         assertThat(check(OFF, OFF.toBuilder().setExposed(true).build()).get(0)).startsWith("tls WARNING");
         assertThat(check(secure(99).build(), secure(99).setMode("prefer").build()))
                 .contains("tls WARNING plaintext is accepted by s1 (tls.mode prefer)");

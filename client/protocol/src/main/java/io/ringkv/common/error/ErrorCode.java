@@ -76,7 +76,7 @@ public enum ErrorCode {
             130,
             CONFIG,
             "A certificate, private key or CA file cannot be used.",
-            "Correct the file; ringkv tls init creates valid ones."),
+            "Correct the file; ringkv init creates valid ones."),
     BACKUP_INCOMPLETE(
             145,
             IO,

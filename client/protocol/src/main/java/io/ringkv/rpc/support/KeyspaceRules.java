@@ -196,17 +196,12 @@ public final class KeyspaceRules {
     public static String describeExposure(List<ByteString> exposed) {
         return "Authentication guards only the etcd ports of " + (exposed.size() == 1 ? "keyspace " : "keyspaces ")
                 + ListText.firstOf(Lists.transform(exposed, ByteString::toStringUtf8), KEYSPACES_NAMED)
-                + "; the other ports are open to everybody";
+                + "; the other ports need no user";
     }
 
     /** Names the exposed keyspaces and the remedy, if there are any. */
     public static Optional<String> warning(List<ByteString> exposed) {
         return exposed.isEmpty() ? Optional.empty() : Optional.of(describeExposure(exposed) + ". " + EXPOSURE_ADVICE);
-    }
-
-    /** Whether a notice of the cluster's status is the {@link #warning}. */
-    public static boolean isWarning(String notice) {
-        return notice.endsWith(EXPOSURE_ADVICE);
     }
 
     /**

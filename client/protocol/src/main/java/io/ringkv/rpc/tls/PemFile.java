@@ -71,6 +71,11 @@ public final class PemFile {
         }
     }
 
+    /** The content of a file that the caller has got elsewhere; the path only names it in messages. */
+    public static PemFile of(Path name, String text) {
+        return new PemFile(name, text);
+    }
+
     /** The error for a file; {@code problem} continues the sentence "The file F". */
     public static RingKvException invalid(Path path, String problem, String advice) {
         return RingKvException.builder(ErrorCode.TLS_FILE_INVALID)
@@ -101,15 +106,30 @@ public final class PemFile {
         return List.copyOf(found);
     }
 
-    /** The private key, as PKCS#8, PKCS#1 or SEC1; empty if it does not belong to this public key. */
+    /**
+     * The private key that belongs to this public key, as PKCS#8, PKCS#1 or SEC1; empty if the file has only others.
+     */
     public Optional<PrivateKey> privateKeyOf(PublicKey owner) {
-        Block block = blocks().stream()
+        List<Block> keys = blocks().stream()
                 .filter(each -> each.type.endsWith("PRIVATE KEY"))
-                .findFirst()
-                .orElseThrow(() -> invalid(
-                        path,
-                        "contains no private key in PEM format (-----BEGIN PRIVATE KEY-----)",
-                        "Check the path; convert DER with openssl pkey -inform der, and PKCS#12 with openssl pkcs12"));
+                .toList();
+        if (keys.isEmpty()) {
+            throw invalid(
+                    path,
+                    "contains no private key in PEM format (-----BEGIN PRIVATE KEY-----)",
+                    "Check the path; convert DER with openssl pkey -inform der, and PKCS#12 with openssl pkcs12");
+        }
+        return keys.stream()
+                .map(block -> privateKeyOf(owner, block))
+                .flatMap(Optional::stream)
+                .findFirst();
+    }
+
+    public Path path() {
+        return path;
+    }
+
+    private Optional<PrivateKey> privateKeyOf(PublicKey owner, Block block) {
         if (block.type.startsWith("ENCRYPTED") || block.body.contains("Proc-Type:")) {
             throw invalid(
                     path,

@@ -77,6 +77,15 @@ public final class TlsFiles<T> {
         }
     }
 
+    /**
+     * Prepares the last valid content again, whatever has become of the files.
+     *
+     * @throws RingKvException if that content is no longer valid
+     */
+    public synchronized void prepareAgain() {
+        current = parse(loaded);
+    }
+
     /** What was made of the last valid content. */
     public T current() {
         return current;

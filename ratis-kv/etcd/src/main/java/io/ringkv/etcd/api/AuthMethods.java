@@ -24,9 +24,9 @@ import com.ibm.etcd.api.AuthUserRevokeRoleRequest;
 import com.ibm.etcd.api.ResponseHeader;
 import com.ibm.etcd.api.StatusRequest;
 import io.grpc.Status;
+import io.ringkv.auth.AccessControl;
 import io.ringkv.auth.rules.AccessText;
 import io.ringkv.auth.rules.KeyspaceNames;
-import io.ringkv.auth.rules.Policy;
 import io.ringkv.client.ClusterAdmin;
 import io.ringkv.client.Credentials;
 import io.ringkv.etcd.call.EtcdCall;
@@ -197,11 +197,11 @@ final class AuthMethods {
     }
 
     private static CompletableFuture<AuthStatusReply> status(EtcdCall call, StatusRequest request) {
-        Policy policy = call.access().client().server().access().policy();
+        AccessControl access = call.access().client().server().access();
         return CompletableFuture.completedFuture(AuthStatusReply.newBuilder()
                 .setHeader(call.header(0))
-                .setEnabled(policy.checksRightsIn(call.access().keyspace()))
-                .setAuthRevision(policy.version())
+                .setEnabled(access.checksRightsIn(call.access().keyspace()))
+                .setAuthRevision(access.policy().version())
                 .build());
     }
 

@@ -283,7 +283,7 @@ public final class EtcdConnection {
             String name, String password, String action, CompletableFuture<?> ended) {
         Policy policy = server.access.policy();
         String local = KeyspaceNames.of(port.keyspace, name);
-        if (!policy.hasUser(local) || !policy.checksRightsIn(port.keyspace)) {
+        if (!policy.hasUser(local) || !server.access.checksRightsIn(port.keyspace)) {
             return signIn(name, password, action, ended);
         }
         return signIn(local, password, action, ended)

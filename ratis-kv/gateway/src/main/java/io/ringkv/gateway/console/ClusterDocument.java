@@ -19,7 +19,6 @@ import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.Traffic;
 import io.ringkv.rpc.support.KeyspaceMirrors;
-import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.support.health.KeyspaceRanking;
 import io.ringkv.support.health.Nodes;
 import java.util.Arrays;
@@ -29,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /** The status of the cluster as the console reads it: {@code Cluster} in {@code api.js}. Pure. */
@@ -72,10 +70,7 @@ final class ClusterDocument {
         tree.put("hasNodes", nodes.exist());
         tree.put("nextFailure", nodes.nextFailure());
         tree.put("survivesNextFailure", nodes.surviveNextFailure());
-        Map<Boolean, List<String>> notices =
-                status.getNoticesList().stream().collect(Collectors.partitioningBy(KeyspaceRules::isWarning));
-        tree.put("warnings", notices.getOrDefault(true, List.of()));
-        tree.put("notices", notices.getOrDefault(false, List.of()));
+        tree.put("notices", status.getNoticesList());
         LongStream.concat(
                         servers.values().stream()
                                 .filter(server ->

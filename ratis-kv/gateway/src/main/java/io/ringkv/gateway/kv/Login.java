@@ -13,6 +13,7 @@ import io.ringkv.auth.rules.UserShare;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Credentials;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.net.PortConnections;
 import io.ringkv.process.tls.PeerIdentity;
@@ -148,7 +149,16 @@ public final class Login {
      * @param header as in HTTP; null for the client certificate
      */
     public CompletableFuture<Void> signIn(@Nullable String header, String action) {
-        if (Objects.equals(header, authorization) && caller().isAccepted()) {
+        return signIn(header, action, false);
+    }
+
+    /** The same, but wrong credentials are refused even while authentication is disabled. */
+    public CompletableFuture<Void> signInStrictly(String header, String action) {
+        return signIn(header, action, true);
+    }
+
+    private CompletableFuture<Void> signIn(@Nullable String header, String action, boolean isStrict) {
+        if (Objects.equals(header, authorization) && (isStrict ? caller().isProved() : caller().isAccepted())) {
             return CompletableFuture.allOf();
         }
         CompletableFuture<Caller> checked =
@@ -161,6 +171,9 @@ public final class Login {
         }
         return (checked.isDone() ? checked : checked.whenCompleteAsync((found, failure) -> {}, loop()))
                 .thenAccept(found -> {
+                    if (isStrict && !found.isProved()) {
+                        throw new RingKvException(ErrorCode.UNAUTHENTICATED, "The user or its secret is unknown");
+                    }
                     caller = found;
                     authorization = header;
                     countConnection(found.rights(null));

@@ -290,7 +290,7 @@ public final class RespProtocol implements Protocol {
 
     /** The call has no keys, so it runs after all earlier commands, and the next one is read only after it. */
     private GatewayCall signIn(String authorization, String action, Supplier<byte[]> success) {
-        return memory -> login.signIn(authorization, action).handle((done, failure) -> {
+        return memory -> login.signInStrictly(authorization, action).handle((done, failure) -> {
             if (failure != null && Failures.of(failure).code() != ErrorCode.UNAUTHENTICATED) {
                 throw Failures.of(failure);
             }

@@ -97,7 +97,6 @@
  * @property {boolean} complete whether the leading manager answered; otherwise only the shard map is known
  * @property {boolean} paused
  * @property {string[]} problems
- * @property {string[]} warnings the notices about ports that are open to everybody
  * @property {string[]} notices all others
  * @property {number} [backupAgeMillis] of the newest backup that a running server knows of
  * @property {number} keyspaceCount

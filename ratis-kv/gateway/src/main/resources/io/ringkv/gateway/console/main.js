@@ -69,7 +69,6 @@ function showCluster(latest) {
     render("connection");
     render("origin", `cluster ${latest.id.slice(0, 8)}, seen from ${latest.servedBy}`);
     render("user", latest.user && `Signed in as ${latest.user}`);
-    render("exposure", ...latest.warnings);
     render("keyspace-warnings", ...keyspaceWarnings(latest).map(warning => html("li", {}, visible(warning))));
     render("problems", ...problems.map(problem => html("li", {}, problem)));
     if (latest.past) {
@@ -94,7 +93,7 @@ function showFailure(error) {
         showHealth("warn", "Signed out");
         showSignIn(cluster?.user ? `The credentials of ${cluster.user} are no longer accepted.` : "");
         fill();
-        ["key-list", "folder-path", "events", "lease-list", "lock-list", "found-keyspace", "exposure"].forEach(id => render(id));
+        ["key-list", "folder-path", "events", "lease-list", "lock-list", "found-keyspace"].forEach(id => render(id));
         showView();
         return;
     }

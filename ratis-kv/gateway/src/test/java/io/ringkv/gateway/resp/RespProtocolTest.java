@@ -45,6 +45,15 @@ class RespProtocolTest {
     }
 
     @Test
+    void aWrongPasswordIsRefusedAlthoughAuthenticationIsDisabled() {
+        assertThat(connection
+                        .send("AUTH nobody wrong\r\nAUTH wrong\r\nHELLO 3 AUTH nobody wrong\r\nPING\r\n")
+                        .lines())
+                .map(reply -> reply.split(" ", 2)[0])
+                .containsExactly("-WRONGPASS", "-WRONGPASS", "-WRONGPASS", "+PONG");
+    }
+
+    @Test
     void countsRefusalsUnderBoundedNamesAndForgetsOldOnes() {
         AtomicLong nanos = new AtomicLong();
         RefusedCommands refused = new RefusedCommands(nanos::get);

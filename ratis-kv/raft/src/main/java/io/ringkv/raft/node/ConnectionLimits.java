@@ -140,6 +140,10 @@ final class ConnectionLimits {
             return new ChannelHandlerAdapter() {
                 @Override
                 public void handlerAdded(ChannelHandlerContext context) {
+                    if (!tls.admits(context.channel())) {
+                        var unused = context.close();
+                        return;
+                    }
                     Connection connection = new Connection(context.channel());
                     context.pipeline().replace(this, null, tls.newHandler(grpc));
                     if (admit(connection)) {

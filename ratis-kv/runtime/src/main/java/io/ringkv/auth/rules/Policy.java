@@ -223,20 +223,6 @@ public final class Policy {
         return isEnabled() ? List.of() : List.copyOf(protectedKeyspaces.values());
     }
 
-    /** Those of {@link #exposed} that an earlier policy did not expose. */
-    public List<ByteString> exposedSince(Policy earlier) {
-        if (isEnabled() || earlier.isEnabled()) {
-            return exposed();
-        }
-        List<ByteString> added = new ArrayList<>();
-        protectedKeyspaces.changesSince(earlier.protectedKeyspaces, (keyspace, before, after) -> {
-            if (after != null) {
-                added.add(after);
-            }
-        });
-        return added;
-    }
-
     private Part part(String keyspace) {
         return parts.getOrDefault(keyspace, Part.EMPTY);
     }

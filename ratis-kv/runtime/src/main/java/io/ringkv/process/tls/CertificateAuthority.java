@@ -1,19 +1,14 @@
 package io.ringkv.process.tls;
 
+import com.google.common.collect.Comparators;
 import io.netty.util.NetUtil;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.file.DurableFiles;
 import io.ringkv.rpc.tls.OwnCertificate;
 import io.ringkv.rpc.tls.PemFile;
+import io.ringkv.rpc.tls.TlsMaterial;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFileAttributeView;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -23,8 +18,6 @@ import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
-import java.util.Base64;
 import java.util.Date;
 import java.util.List;
 import java.util.Optional;
@@ -34,6 +27,7 @@ import org.bouncycastle.asn1.DERUTF8String;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
@@ -41,21 +35,21 @@ import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.ContentSigner;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A CA in a directory, as the files {@code ca.crt} and {@code ca.key}. It writes each certificate there as
- * {@code NAME.crt} and {@code NAME.key}, replacing existing files. Keys are ECDSA P-256. Used by one thread.
- *
- * <p>Creating an instance touches no file.
- */
+/** Issues certificates in memory. Their keys are ECDSA P-256, and none outlasts the CA. Used by one thread. */
 public final class CertificateAuthority {
-    private static final Duration CA_LIFETIME = Duration.ofDays(3_650);
+    /** The expiry of a certificate that does not expire (RFC 5280, section 4.1.2.5). */
+    public static final Instant NEVER = Instant.parse("9999-12-31T23:59:59Z");
 
     /** Certificates are valid from this long ago, for machines whose clock is behind. */
     private static final Duration BACKDATING = Duration.ofHours(1);
@@ -64,20 +58,54 @@ public final class CertificateAuthority {
             Pattern.compile("(\\*\\.)?([A-Za-z0-9-]{1,63}\\.){0,20}[A-Za-z0-9-]{1,63}");
     private static final int SERIAL_BITS = 127;
 
-    private final Path directory;
+    private final KeyedCertificate own;
     private final Instant now;
     private final SecureRandom random;
 
-    public CertificateAuthority(Path directory, Instant now, SecureRandom random) {
-        this.directory = directory;
+    private CertificateAuthority(KeyedCertificate own, Instant now, SecureRandom random) {
+        this.own = own;
         this.now = now;
         this.random = random;
+    }
+
+    /** Creates a CA. Its name is unique, so that it can be trusted beside its predecessor. */
+    public static CertificateAuthority create(Instant now, Instant expiry, SecureRandom random) {
+        X500Name name = nameOf("RingKV CA " + new BigInteger(32, random).toString(16));
+        try {
+            KeyPair keys = newKeys(random);
+            X509v3CertificateBuilder certificate = begin(name, name, keys, now.minus(BACKDATING), expiry, random)
+                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
+                    .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+            return new CertificateAuthority(sign(certificate, keys, keys.getPrivate()), now, random);
+        } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
+            throw TlsMaterial.unusable(e);
+        }
+    }
+
+    /**
+     * Takes the first CA whose private key is at hand. During a rotation, the certificates include that of another CA.
+     *
+     * @throws RingKvException {@code TLS_FILE_INVALID} if there is none, or it is not valid now
+     */
+    public static CertificateAuthority read(PemFile certificates, PemFile key, Instant now, SecureRandom random) {
+        for (X509Certificate ca : certificates.certificates()) {
+            Optional<PrivateKey> signer =
+                    ca.getBasicConstraints() < 0 ? Optional.empty() : key.privateKeyOf(ca.getPublicKey());
+            if (signer.isPresent()) {
+                OwnCertificate.checkDates(certificates.path(), ca);
+                return new CertificateAuthority(new KeyedCertificate(ca, signer.get()), now, random);
+            }
+        }
+        throw PemFile.invalid(
+                certificates.path(),
+                "has no certificate of a CA whose private key is in " + key,
+                "Use the cluster.key of ringkv init, or the two files of one CA");
     }
 
     /** Throws {@code INVALID_ARGUMENT} unless there are hosts and each is a DNS name or an IP address. */
     public static void checkHosts(List<String> hosts) {
         for (String host : hosts.isEmpty() ? List.of("") : hosts) {
-            if (!isAddress(host) && (!HOST_NAME.matcher(host).matches() || host.matches("[0-9.]+"))) {
+            if (!isHost(host)) {
                 throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
                         .sentence("\"" + host + "\" is neither a host name nor an IP address")
                         .advice("List the hosts without ports, such as kv1.example.com,*.kv.example.com,10.0.0.1,::1")
@@ -86,75 +114,57 @@ public final class CertificateAuthority {
         }
     }
 
+    static boolean isHost(String host) {
+        return isAddress(host) || (HOST_NAME.matcher(host).matches() && !host.matches("[0-9.]+"));
+    }
+
     private static boolean isAddress(String host) {
         return NetUtil.isValidIpV4Address(host) || (NetUtil.isValidIpV6Address(host) && host.matches("[^\\[%]+"));
     }
 
-    /** Creates the CA. Its name is unique, so that it can be trusted beside its predecessor. */
-    public void create() {
-        try {
-            Files.createDirectories(directory);
-            KeyPair keys = newKeys();
-            X500Name name = nameOf("RingKV CA " + new BigInteger(32, random).toString(16));
-            X509v3CertificateBuilder certificate = begin(name, name, keys, now.plus(CA_LIFETIME))
-                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
-                    .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
-            write("ca", keys, certificate, keys.getPrivate());
-        } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
-            throw notWritten("ca", e);
-        }
+    /** The CA's certificate and key. */
+    public KeyedCertificate own() {
+        return own;
     }
 
-    /** Issues a certificate for servers and managers on these hosts, and returns when it expires. */
-    public Instant issueMember(String fileName, List<String> hosts, Duration lifetime) {
+    /** Issues a certificate for servers and managers on these hosts. */
+    public KeyedCertificate issueMember(List<String> hosts, Instant expiry) {
         checkHosts(hosts);
-        return issue(fileName, TlsConfig.MEMBER_NAME, hosts, null, lifetime);
+        return issue(TlsConfig.MEMBER_NAME, hosts, null, expiry);
     }
 
-    /** Issues a certificate that only a client can use, and returns when it expires. */
-    public Instant issueClient(String fileName, String user, Duration lifetime) {
-        return issueClient(fileName, user, null, lifetime);
+    /**
+     * Issues a certificate that only a client can use.
+     *
+     * @param keyspaceId unless it is null, the certificate opens only that keyspace and those that continue it
+     */
+    public KeyedCertificate issueClient(String user, @Nullable String keyspaceId, Instant expiry) {
+        return issue(user, List.of(), keyspaceId, expiry);
     }
 
-    /** The same, but unless the id is null, the certificate opens only that keyspace and those that continue it. */
-    public Instant issueClient(String fileName, String user, @Nullable String keyspaceId, Duration lifetime) {
-        return issue(fileName, user, List.of(), keyspaceId, lifetime);
-    }
-
-    private Instant issue(
-            String fileName, String commonName, List<String> hosts, @Nullable String keyspaceId, Duration lifetime) {
-        Path caFile = directory.resolve("ca.crt");
-        PemFile keyFile = PemFile.read(directory.resolve("ca.key"));
-        // During a rotation the file also holds another CA.
-        for (X509Certificate ca : PemFile.read(caFile).certificates()) {
-            Optional<PrivateKey> key = keyFile.privateKeyOf(ca.getPublicKey());
-            if (key.isPresent()) {
-                OwnCertificate.checkDates(caFile, ca);
-                Instant caExpiry = ca.getNotAfter().toInstant();
-                Instant expiry = caExpiry.isBefore(now.plus(lifetime)) ? caExpiry : now.plus(lifetime);
-                try {
-                    KeyPair keys = newKeys();
-                    X500Name issuer =
-                            X500Name.getInstance(ca.getSubjectX500Principal().getEncoded());
-                    X509v3CertificateBuilder certificate = begin(issuer, nameOf(commonName), keys, expiry);
-                    restrict(certificate, ca, hosts);
-                    if (hosts.isEmpty()) {
-                        certificate.addExtension(
-                                new ASN1ObjectIdentifier(IssueTime.EXTENSION), false, IssueTime.encode(now));
-                    }
-                    if (keyspaceId != null) {
-                        GeneralName urn = new GeneralName(
-                                GeneralName.uniformResourceIdentifier, CertificateNames.KEYSPACE_URN + keyspaceId);
-                        certificate.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(urn));
-                    }
-                    write(fileName, keys, certificate, key.get());
-                    return expiry.truncatedTo(ChronoUnit.SECONDS);
-                } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
-                    throw notWritten(fileName, e);
-                }
+    private KeyedCertificate issue(String commonName, List<String> hosts, @Nullable String keyspaceId, Instant expiry) {
+        X509Certificate ca = own.certificate();
+        X500Name issuer = X500Name.getInstance(ca.getSubjectX500Principal().getEncoded());
+        // A node whose clock is ahead must not issue itself a certificate that its peers take as not yet valid.
+        Instant start =
+                hosts.isEmpty() ? now.minus(BACKDATING) : ca.getNotBefore().toInstant();
+        try {
+            KeyPair keys = newKeys(random);
+            X509v3CertificateBuilder certificate =
+                    begin(issuer, nameOf(commonName), keys, start, Comparators.min(expiry, own.expiry()), random);
+            restrict(certificate, ca, hosts);
+            if (hosts.isEmpty()) {
+                certificate.addExtension(new ASN1ObjectIdentifier(IssueTime.EXTENSION), false, IssueTime.encode(now));
             }
+            if (keyspaceId != null) {
+                GeneralName urn = new GeneralName(
+                        GeneralName.uniformResourceIdentifier, CertificateNames.KEYSPACE_URN + keyspaceId);
+                certificate.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(urn));
+            }
+            return sign(certificate, keys, own.key());
+        } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
+            throw TlsMaterial.unusable(e);
         }
-        throw PemFile.invalid(caFile, "has no certificate that belongs to " + keyFile, "Restore the CA's two files");
     }
 
     private static void restrict(X509v3CertificateBuilder certificate, X509Certificate ca, List<String> hosts)
@@ -165,11 +175,14 @@ public final class CertificateAuthority {
         certificate
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                 .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
-                .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
-                .addExtension(
-                        Extension.authorityKeyIdentifier,
-                        false,
-                        new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(ca.getPublicKey()));
+                .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
+        // Verifiers compare it with the identifier in the CA's certificate, which each program computes in its own way.
+        SubjectKeyIdentifier signer =
+                SubjectKeyIdentifier.fromExtensions(new JcaX509CertificateHolder(ca).getExtensions());
+        if (signer != null) {
+            certificate.addExtension(
+                    Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(signer.getKeyIdentifier()));
+        }
         if (!hosts.isEmpty()) {
             GeneralName[] names = hosts.stream()
                     .map(host -> new GeneralName(isAddress(host) ? GeneralName.iPAddress : GeneralName.dNSName, host))
@@ -178,12 +191,13 @@ public final class CertificateAuthority {
         }
     }
 
-    private X509v3CertificateBuilder begin(X500Name issuer, X500Name subject, KeyPair keys, Instant expiry)
+    private static X509v3CertificateBuilder begin(
+            X500Name issuer, X500Name subject, KeyPair keys, Instant start, Instant expiry, SecureRandom random)
             throws IOException, GeneralSecurityException {
         return new JcaX509v3CertificateBuilder(
                         issuer,
                         new BigInteger(SERIAL_BITS, random).add(BigInteger.ONE),
-                        Date.from(now.minus(BACKDATING)),
+                        Date.from(start),
                         Date.from(expiry),
                         subject,
                         keys.getPublic())
@@ -199,46 +213,16 @@ public final class CertificateAuthority {
                 .build();
     }
 
-    private KeyPair newKeys() throws GeneralSecurityException {
+    private static KeyPair newKeys(SecureRandom random) throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp256r1"), random);
         return generator.generateKeyPair();
     }
 
-    private void write(String fileName, KeyPair keys, X509v3CertificateBuilder certificate, PrivateKey signer)
-            throws IOException, OperatorCreationException {
-        byte[] signed = certificate
-                .build(new JcaContentSignerBuilder(PemFile.signatureAlgorithm(signer)).build(signer))
-                .getEncoded();
-        writePem(fileName + ".key", "PRIVATE KEY", keys.getPrivate().getEncoded(), "rw-------");
-        writePem(fileName + ".crt", "CERTIFICATE", signed, "rw-r--r--");
-    }
-
-    /** A temporary file is readable only by its owner from the start. */
-    private void writePem(String name, String type, byte[] der, String permissions) throws IOException {
-        String body = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
-        Path temporary = Files.createTempFile(directory, "." + name, ".new");
-        try {
-            Files.writeString(
-                    temporary,
-                    "-----BEGIN " + type + "-----\n" + body + "\n-----END " + type + "-----\n",
-                    StandardCharsets.US_ASCII,
-                    StandardOpenOption.SYNC);
-            PosixFileAttributeView posix = Files.getFileAttributeView(temporary, PosixFileAttributeView.class);
-            if (posix != null) {
-                posix.setPermissions(PosixFilePermissions.fromString(permissions));
-            }
-            DurableFiles.publish(temporary, directory.resolve(name));
-        } finally {
-            Files.deleteIfExists(temporary);
-        }
-    }
-
-    private RingKvException notWritten(String fileName, Exception cause) {
-        return RingKvException.builder(ErrorCode.TLS_FILE_INVALID)
-                .sentence("The certificate " + directory.resolve(fileName + ".crt") + " cannot be written")
-                .reason(cause.toString())
-                .advice("Check that the directory may be written")
-                .build();
+    private static KeyedCertificate sign(X509v3CertificateBuilder certificate, KeyPair keys, PrivateKey signer)
+            throws GeneralSecurityException, OperatorCreationException {
+        ContentSigner signature = new JcaContentSignerBuilder(PemFile.signatureAlgorithm(signer)).build(signer);
+        return new KeyedCertificate(
+                new JcaX509CertificateConverter().getCertificate(certificate.build(signature)), keys.getPrivate());
     }
 }

@@ -8,7 +8,7 @@ import io.netty.handler.ssl.OpenSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.metrics.Samples;
-import io.ringkv.process.ProcessSettings;
+import io.ringkv.process.account.OwnAccount;
 import io.ringkv.rpc.TlsStatus;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.tls.OwnCertificate;
@@ -18,7 +18,9 @@ import io.ringkv.rpc.tls.TlsFiles;
 import io.ringkv.rpc.tls.TlsMaterial;
 import io.ringkv.support.text.LogText;
 import io.ringkv.support.time.Scheduler;
+import java.net.SocketAddress;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -42,8 +44,8 @@ import org.slf4j.LoggerFactory;
  * Secures the ports and the outgoing connections of one server or manager, as its {@link TlsMode} says. Thread-safe.
  */
 public final class ProcessTls {
-    /** Leaves everything in plaintext. */
-    public static final ProcessTls OFF = new ProcessTls(TlsConfig.OFF, null, false);
+    /** Leaves everything in plaintext, and admits everybody. */
+    public static final ProcessTls OFF = forCommand(TlsConfig.OFF);
 
     private static final Logger LOG = LoggerFactory.getLogger(ProcessTls.class);
     private static final long RELOAD_MILLIS = 1_000;
@@ -51,6 +53,10 @@ public final class ProcessTls {
 
     private final TlsConfig config;
     private final boolean isExposed;
+
+    /** Null unless the process admits only the connections of this account. */
+    private final @Nullable OwnAccount account;
+
     private final AtomicBoolean mayLogRefusal = new AtomicBoolean(true);
     private final @Nullable TlsFiles<Contexts> files;
 
@@ -62,9 +68,13 @@ public final class ProcessTls {
             SslContext gatewayPorts,
             TlsMaterial members,
             X509ExtendedTrustManager memberAuthorities,
-            Instant expiry) {}
+            Instant expiry,
+            Instant renewal) {}
 
     private ProcessTls(TlsConfig config, @Nullable String advertiseHost, boolean isExposed) {
+        this.account = advertiseHost != null && config.mode() == TlsMode.OFF && !config.isModeWritten()
+                ? OwnAccount.ofProcess().orElse(null)
+                : null;
         this.config = config;
         this.isExposed = isExposed;
         this.files = config.mode() == TlsMode.OFF
@@ -73,13 +83,25 @@ public final class ProcessTls {
     }
 
     /**
-     * Reloads the files every second, until the lane is closed. New connections use the new content, and open ones are
-     * not affected.
+     * Reloads the files every second, and renews a certificate that the process has issued, until the lane is closed.
+     * New connections use the new content, and open ones are not affected.
      */
     public void reloadIn(Scheduler.Lane lane) {
         if (files != null) {
-            lane.repeat(files::reload, RELOAD_MILLIS);
+            lane.repeat(this::refresh, RELOAD_MILLIS);
+        }
+        if (files != null || account != null) {
             lane.repeat(() -> mayLogRefusal.set(true), REFUSAL_LINE_MILLIS);
+        }
+    }
+
+    private void refresh() {
+        Objects.requireNonNull(files).reload();
+        // If the files are rejected because the CA has expired, no renewal can help.
+        Instant now = Instant.now();
+        if (now.isAfter(contexts().renewal) && now.isBefore(contexts().expiry)) {
+            files.prepareAgain();
+            LOG.info("event=tls-renewed next={}", contexts().renewal);
         }
     }
 
@@ -89,7 +111,7 @@ public final class ProcessTls {
      * @throws RingKvException {@code TLS_FILE_INVALID}
      */
     public static ProcessTls open(TlsConfig config, String listenHost, String advertiseHost) {
-        ProcessTls tls = new ProcessTls(config, advertiseHost, !ProcessSettings.isLoopback(listenHost));
+        ProcessTls tls = new ProcessTls(config, advertiseHost, Exposure.isExposed(listenHost));
         if (config.mode() != TlsMode.OFF) {
             LOG.info(
                     "event=tls-enabled mode={} expires={} library={}",
@@ -114,9 +136,29 @@ public final class ProcessTls {
     private Contexts prepare(Function<Path, PemFile> content, @Nullable String host) {
         List<X509Certificate> authorities =
                 new ArrayList<>(content.apply(config.memberCaFile()).certificates());
-        TlsMaterial material = new TlsMaterial(
-                certificate(content, config.certificateFile(), config.keyFile()), TlsMaterial.trusting(authorities));
-        Instant expiry = MemberCertificate.check(material, config, host);
+        KeyConfig key = config.key();
+        Instant now = Instant.now();
+        TlsMaterial material;
+        Instant expiry;
+        if (key == null) {
+            material = new TlsMaterial(
+                    certificate(content, config.certificateFile(), config.keyFile()),
+                    TlsMaterial.trusting(authorities));
+            expiry = MemberCertificate.check(material, config, host);
+        } else {
+            CertificateAuthority authority = CertificateAuthority.read(
+                    content.apply(config.memberCaFile()), content.apply(config.keyFile()), now, new SecureRandom());
+            PemFile issued = PemFile.of(
+                    config.keyFile(),
+                    authority
+                            .issueMember(key.hostsWith(host), now.plus(key.lifetime()))
+                            .bothPem());
+            material = new TlsMaterial(
+                    OwnCertificate.of(config.keyFile(), issued, issued), TlsMaterial.trusting(authorities));
+            Instant unused = MemberCertificate.check(material, config, host);
+            // Only the CA needs an operator.
+            expiry = authority.own().expiry();
+        }
         OwnCertificate shown = material.own();
         if (config.hasPublicCertificate()) {
             shown = certificate(content, config.publicCertificateFile(), config.publicKeyFile());
@@ -136,7 +178,8 @@ public final class ProcessTls {
                 clients.serverContext(clientAuth, false),
                 members,
                 material.trust(),
-                expiry);
+                expiry,
+                key == null ? Instant.MAX : now.plus(key.lifetime().dividedBy(2)));
     }
 
     private static OwnCertificate certificate(Function<Path, PemFile> content, Path certificate, Path key) {
@@ -171,6 +214,8 @@ public final class ProcessTls {
                             this::identify,
                             acceptsPlaintext())
                     .applyTo(server);
+        } else {
+            server.protocolNegotiator(new CheckedPlaintext(this::admits));
         }
     }
 
@@ -178,6 +223,8 @@ public final class ProcessTls {
     public void securePeerPort(NettyServerBuilder server) {
         if (files != null) {
             new GrpcHandshake(fromMember -> contexts().peerPort, this::identify, acceptsPlaintext()).applyTo(server);
+        } else {
+            server.protocolNegotiator(new CheckedPlaintext(this::admits));
         }
     }
 
@@ -191,7 +238,28 @@ public final class ProcessTls {
         if (files != null) {
             new StreamHandshake(contexts().gatewayPorts, this::identify, acceptsPlaintext(), refuse)
                     .addTo(connection, speaksFirst);
+        } else if (!admits(connection)) {
+            // Past the pipeline, in which a protocol might read on for a graceful shutdown.
+            connection.unsafe().close(connection.voidPromise());
         }
+    }
+
+    private boolean admits(Channel connection) {
+        return admits(connection.localAddress(), connection.remoteAddress());
+    }
+
+    /** Whether an accepted connection may go on. */
+    public boolean admits(@Nullable SocketAddress local, @Nullable SocketAddress remote) {
+        if (account == null || account.hasMade(local, remote)) {
+            return true;
+        }
+        if (mayLogRefusal.getAndSet(false)) {
+            LOG.info(
+                    "event=connection-refused port={} reason=\"It is from another account, or was closed at once\""
+                            + " advice=\"To serve other accounts, run ringkv init, and pass --key\"",
+                    local);
+        }
+        return false;
     }
 
     /** The latest certificates for connections between members; null without TLS. */
@@ -240,12 +308,24 @@ public final class ProcessTls {
 
     /** What {@code ringkv doctor} checks. */
     public TlsStatus status() {
-        TlsStatus.Builder status =
-                TlsStatus.newBuilder().setMode(config.mode().text()).setExposed(isExposed);
+        TlsStatus.Builder status = TlsStatus.newBuilder()
+                .setMode(config.mode().text())
+                .setExposed(isExposed)
+                .setAudience(audience());
         if (files != null) {
             status.setExpiryEpochSeconds(contexts().expiry.getEpochSecond()).setReloadProblem(files.problem());
         }
         return status.build();
+    }
+
+    private TlsStatus.Audience audience() {
+        if (config.requiresAuthentication()) {
+            return TlsStatus.Audience.USERS;
+        }
+        if (config.requiresClientCertificate() && !acceptsPlaintext()) {
+            return TlsStatus.Audience.CERTIFICATE_HOLDERS;
+        }
+        return account == null ? TlsStatus.Audience.EVERYBODY : TlsStatus.Audience.OWN_ACCOUNT;
     }
 
     /** Adds the metrics. */

@@ -269,7 +269,7 @@ final class AccessRulesTest {
                 .isTrue();
         assertThat(restored.fingerprint()).isEqualTo(more.fingerprint()).isNotEqualTo(many.fingerprint());
         assertThat(more.bytes()).isEqualTo(more.rules().getSerializedSize());
-        assertThat(more.exposedSince(many)).containsExactly(ByteString.copyFromUtf8("last"));
+        assertThat(more.exposed()).contains(ByteString.copyFromUtf8("last"));
         assertThat(many.tagsDeletedSince(more)).containsExactly(AccessChanges.tag("last/root"));
         assertThatThrownBy(() -> AccessChanges.apply(many, rootOf("last"), 5)).hasMessageContaining("all keyspaces");
     }

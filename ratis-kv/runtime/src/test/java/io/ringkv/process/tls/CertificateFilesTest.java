@@ -32,13 +32,15 @@ final class CertificateFilesTest {
     private final TlsConfig config;
 
     CertificateFilesTest(@TempDir Path directory) throws Exception {
-        config = new TlsConfig(
-                TlsMode.REQUIRE,
-                Files.writeString(directory.resolve("ca"), root.chain()),
-                Files.writeString(directory.resolve("cert"), member.chain()),
-                Files.writeString(directory.resolve("key"), member.pkcs8()),
-                List.of(TlsConfig.MEMBER_NAME),
-                false);
+        config = configOf(Map.of(
+                "tls.ca-file",
+                        Files.writeString(directory.resolve("ca"), root.chain()).toString(),
+                "tls.cert-file",
+                        Files.writeString(directory.resolve("cert"), member.chain())
+                                .toString(),
+                "tls.key-file",
+                        Files.writeString(directory.resolve("key"), member.pkcs8())
+                                .toString()));
     }
 
     @ParameterizedTest
@@ -128,13 +130,14 @@ final class CertificateFilesTest {
     @Test
     void neverFallsBackToPlaintextWhenASettingIsMissing() {
         assertThat(configOf(Map.of())).isEqualTo(TlsConfig.OFF);
-        for (String setting : List.of("tls.mode=allow", "tls.key-file=k", "tls.client-cert=required")) {
+        for (String setting :
+                List.of("tls.mode=allow", "tls.key-file=k", "tls.client-cert=required", "auth.mode=required")) {
             String[] parts = setting.split("=", 2);
             assertThatThrownBy(() -> configOf(Map.of(parts[0], parts[1]))).hasMessageContaining("tls.ca-file");
         }
     }
 
-    private static TlsConfig configOf(Map<String, String> flags) {
+    static TlsConfig configOf(Map<String, String> flags) {
         return TlsConfig.of(new ConfigLoader(TlsConfig.SETTINGS).flags(flags).load());
     }
 

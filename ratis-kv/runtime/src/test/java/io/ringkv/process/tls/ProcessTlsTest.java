@@ -1,6 +1,7 @@
 package io.ringkv.process.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -12,6 +13,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.ringkv.process.CloseStack;
+import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.IdentifyRequest;
@@ -24,7 +26,11 @@ import io.ringkv.rpc.tls.TlsFiles;
 import io.ringkv.rpc.tls.TlsMaterial;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.jspecify.annotations.Nullable;
@@ -94,7 +100,7 @@ final class ProcessTlsTest {
     @Test
     void aMemberDoesNotTalkToAnotherServerOfTheCompany() throws Exception {
         Path web = issuer.issue("CN=www.example.com", "EC", 50).writeTo(directory.resolve("web"));
-        TlsConfig config = new TlsConfig(TlsMode.REQUIRE, ca, web, web, List.of("www.example.com"), false);
+        TlsConfig config = config(web, Map.of("tls.member-names", "www.example.com"));
         int port = listen(ProcessTls.open(config, HOST, HOST), false);
 
         assertThat(ask(port, open(TlsMode.REQUIRE, false).outgoing(loops))).isEqualTo("TLS_HANDSHAKE_FAILED");
@@ -114,8 +120,7 @@ final class ProcessTlsTest {
         Issued edwards = Issued.root("Edwards", "Ed25519");
         Files.writeString(ca, root.chain() + edwards.chain());
         Path own = edwards.issue("CN=s2.kv.example.com", "Ed25519", 50).writeTo(directory.resolve("own"));
-        ProcessTls tls = ProcessTls.open(
-                new TlsConfig(TlsMode.REQUIRE, ca, own, own, List.of("*.kv.example.com"), false), HOST, HOST);
+        ProcessTls tls = ProcessTls.open(config(own, Map.of()), HOST, HOST);
         ProcessTls rsa = open(TlsMode.REQUIRE, false);
 
         assertThat(ask(listen(rsa, true), tls.outgoing(loops))).isEqualTo(peer(true, "s2.kv.example.com"));
@@ -133,8 +138,15 @@ final class ProcessTlsTest {
         Path shown =
                 issuer.issue("CN=www", "EC", 50, KeyPurposeId.id_kp_serverAuth).writeTo(directory.resolve("www"));
         ProcessTls tls = ProcessTls.open(
-                new TlsConfig(
-                        TlsMode.REQUIRE, ca, own, own, List.of("*.kv.example.com"), false, memberCa, shown, shown),
+                config(
+                        own,
+                        Map.of(
+                                "tls.member-ca-file",
+                                memberCa.toString(),
+                                "tls.public-cert-file",
+                                shown.toString(),
+                                "tls.public-key-file",
+                                shown.toString())),
                 HOST,
                 HOST);
         int port = listen(tls, false);
@@ -146,6 +158,65 @@ final class ProcessTlsTest {
         Path impostor = member.writeTo(directory.resolve("impostor"));
         var files = new TlsFiles<>(memberCa, impostor, impostor, TlsMaterial::clientContext);
         assertThat(ask(listen(tls, true), loops.withTls(files.current()))).matches(REFUSED);
+    }
+
+    @Test
+    void theHoldersOfOneKeyAreMembersAndItsAdminIsAUser() throws Exception {
+        Path key = newKey("own");
+        Path other = newKey("other");
+        ProcessTls tls = withKey(key);
+        int peerPort = listen(tls, true);
+        EventLoops admin = with(key.resolveSibling("ca.crt"), key.resolveSibling("admin.pem"));
+
+        assertThat(ask(peerPort, withKey(key).outgoing(loops))).isEqualTo(peer(true, TlsConfig.MEMBER_NAME));
+        assertThat(ask(peerPort, with(key, key))).isEqualTo(peer(true, TlsConfig.MEMBER_NAME));
+        assertThat(ask(new HostPort("localhost", listen(tls, false)), admin)).isEqualTo(peer(false, "admin"));
+        assertThat(ask(peerPort, admin)).matches(REFUSED);
+        assertThat(ask(peerPort, with(key, other))).matches(REFUSED);
+        assertThat(ask(peerPort, withKey(other).outgoing(loops))).isEqualTo("TLS_HANDSHAKE_FAILED");
+    }
+
+    @Test
+    void eachStepOfARotationTalksToTheNextAndTheFormerKeyEndsUpRefused() throws Exception {
+        Path former = newKey("former");
+        Path next = newKey("next");
+        List<Path> steps = List.of(
+                former,
+                Files.writeString(
+                        directory.resolve("1"),
+                        Files.readString(former) + Files.readString(next.resolveSibling("ca.crt"))),
+                Files.writeString(
+                        directory.resolve("2"),
+                        Files.readString(next) + Files.readString(former.resolveSibling("ca.crt"))),
+                next);
+
+        for (int step = 1; step < steps.size(); step++) {
+            int port = listen(withKey(steps.get(step)), true);
+            assertThat(ask(port, withKey(steps.get(step - 1)).outgoing(loops)))
+                    .as("step %d", step)
+                    .contains("member=true");
+            assertThat(ask(port, with(steps.get(step), steps.get(step))))
+                    .as("step %d", step)
+                    .contains("member=true");
+        }
+        assertThat(ask(listen(withKey(next), true), with(next, former))).matches(REFUSED);
+    }
+
+    @Test
+    void aKeyIsPrivateAndIsNeverReplaced() throws Exception {
+        Path key = newKey("kept");
+        Path admin = key.resolveSibling("admin.pem");
+        String content = Files.readString(key);
+        Files.delete(admin);
+
+        assertThat(ClusterKey.complete(key, Instant.now(), new SecureRandom())).containsExactly(admin);
+
+        assertThat(key).hasContent(content);
+        assertThat(List.of(Files.getPosixFilePermissions(key), Files.getPosixFilePermissions(admin)))
+                .containsOnly(PosixFilePermissions.fromString("rw-------"));
+        Files.delete(key);
+        assertThatThrownBy(() -> ClusterKey.complete(key, Instant.now(), new SecureRandom()))
+                .hasMessageContaining("belongs to a key that is not beside it");
     }
 
     @Test
@@ -216,8 +287,41 @@ final class ProcessTlsTest {
 
     private ProcessTls open(TlsMode mode, boolean requiresCertificate) throws Exception {
         Path own = member.writeTo(directory.resolve(mode.text()));
-        TlsConfig config = new TlsConfig(mode, ca, own, own, List.of("*.kv.example.com"), requiresCertificate);
-        return ProcessTls.open(config, HOST, HOST);
+        return ProcessTls.open(
+                config(
+                        own,
+                        Map.of(
+                                "tls.mode",
+                                mode.text(),
+                                "tls.client-cert",
+                                requiresCertificate ? "required" : "optional")),
+                HOST,
+                HOST);
+    }
+
+    private TlsConfig config(Path own, Map<String, String> more) {
+        return TlsConfig.of(new ConfigLoader(TlsConfig.SETTINGS)
+                .flags(Map.of(
+                        "tls.ca-file", ca.toString(),
+                        "tls.cert-file", own.toString(),
+                        "tls.key-file", own.toString(),
+                        "tls.member-names", "*.kv.example.com"))
+                .flags(more)
+                .load());
+    }
+
+    private Path newKey(String name) {
+        Path key = directory.resolve(name).resolve(ClusterKey.FILE_NAME);
+        assertThat(ClusterKey.complete(key, Instant.now(), new SecureRandom())).hasSize(3);
+        return key;
+    }
+
+    private static ProcessTls withKey(Path key) {
+        return ProcessTls.open(CertificateFilesTest.configOf(Map.of("key", key.toString())), HOST, HOST);
+    }
+
+    private EventLoops with(Path authorities, Path own) {
+        return loops.withTls(new TlsFiles<>(authorities, own, own, TlsMaterial::clientContext).current());
     }
 
     private EventLoops as(@Nullable Issued client) throws Exception {

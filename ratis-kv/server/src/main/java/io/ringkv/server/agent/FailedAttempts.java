@@ -46,10 +46,13 @@ final class FailedAttempts {
                         WaitReason.NEW_CLUSTER,
                         String.valueOf(!hasTlsMismatch && sources.keySet().containsAll(asked)))
                 .advice(
-                        isNode
-                                ? "Start a node of the cluster there, or correct --join. A node without --peers, --join or --listen-host"
-                                        + " listens only on 127.0.0.1. Nodes form a new cluster with --peers"
-                                : "Start the processes there, or correct --join. New managers need ringkv cluster bootstrap")
+                        hasTlsMismatch
+                                ? "That process belongs to another cluster key or CA, or only one of the two uses TLS. Give this"
+                                        + " one the key of that cluster"
+                                : isNode
+                                        ? "Start a node of the cluster there, or correct --join. A node without --peers, --join or --listen-host"
+                                                + " listens only on 127.0.0.1. Nodes form a new cluster with --peers"
+                                        : "Start the processes there, or correct --join. New managers need ringkv cluster bootstrap")
                 .build();
     }
 

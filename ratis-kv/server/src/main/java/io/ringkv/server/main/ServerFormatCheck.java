@@ -6,6 +6,8 @@ import io.ringkv.gateway.Gateway;
 import io.ringkv.member.FormatCheck;
 import io.ringkv.member.migration.OlderClusterCheck;
 import io.ringkv.process.DataDirectory;
+import io.ringkv.process.tls.Exposure;
+import io.ringkv.process.tls.Exposure.Membership;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.agent.ShardMapFile;
 import io.ringkv.server.identity.ServerIdentity;
@@ -20,6 +22,7 @@ import io.ringkv.store.storage.table.TableFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Checks before a server starts that this release can work with its files and with its cluster. */
@@ -42,15 +45,22 @@ public final class ServerFormatCheck {
         }
     }
 
-    /** Runs the {@link OlderClusterCheck} with the peers in the settings and in the stored shard map. */
-    static void refuseOlderCluster(ServerConfig config) {
+    /** Runs the checks of {@link Exposure} and {@link OlderClusterCheck} with what the data directory knows. */
+    static void checkCluster(ServerConfig config) {
         Path directory = config.dataDirectory();
         ServerIdentity identity = DataDirectory.peek(directory, new ServerIdentityFormat());
-        List<String> peers = new ArrayList<>(Lists.transform(config.process().join(), HostPort::toString));
-        new ShardMapFile(directory.resolve("shard-map"))
+        List<String> members = new ShardMapFile(directory.resolve("shard-map"))
                 .read()
                 .map(Gateway::clientAddresses)
-                .ifPresent(peers::addAll);
+                .orElse(List.of());
+        Membership joined = Set.copyOf(members).size() == 1 ? Membership.ALONE : Membership.WITH_OTHERS;
+        Exposure.check(
+                config.tls(),
+                config.listenHost(),
+                directory,
+                identity == null || identity.cluster() == null ? Membership.NONE : joined);
+        List<String> peers = new ArrayList<>(Lists.transform(config.process().join(), HostPort::toString));
+        peers.addAll(members);
         OlderClusterCheck.beforeStart(
                 DataDirectory.peekFormat(directory, new ServerIdentityFormat()),
                 identity == null ? null : identity.cluster(),

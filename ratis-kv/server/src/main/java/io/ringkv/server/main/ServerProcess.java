@@ -281,7 +281,7 @@ public final class ServerProcess implements AutoCloseable {
      */
     public static ServerProcess start(ServerConfig config, ServerParts parts) {
         ServerFormatCheck.run(config.dataDirectory());
-        ServerFormatCheck.refuseOlderCluster(config);
+        ServerFormatCheck.checkCluster(config);
         return ProcessRuntime.start(Role.SERVER, closing -> {
             ServerProcess process = new ServerProcess(config, parts, closing);
             process.runtime.health().setRunning(true);

@@ -1,8 +1,9 @@
 package io.ringkv.testing.cluster;
 
+import com.google.common.collect.Maps;
 import io.ringkv.client.TlsOptions;
 import io.ringkv.process.config.ConfigLoader;
-import io.ringkv.process.tls.CertificateAuthority;
+import io.ringkv.process.tls.CertificateDirectory;
 import io.ringkv.process.tls.TlsConfig;
 import io.ringkv.process.tls.TlsMode;
 import java.nio.file.Files;
@@ -31,7 +32,7 @@ final class ClusterTls {
     /** The directory with the files of {@code ringkv tls init}, which are created when they are first needed. */
     synchronized Path files() {
         if (!Files.exists(directory.resolve("client.crt"))) {
-            CertificateAuthority authority = new CertificateAuthority(directory, Instant.now(), new SecureRandom());
+            CertificateDirectory authority = new CertificateDirectory(directory, Instant.now(), new SecureRandom());
             authority.create();
             authority.issueMember("member", List.of("127.0.0.1", "::1", "localhost"), LIFETIME);
             authority.issueClient("client", "admin", LIFETIME);
@@ -49,14 +50,18 @@ final class ClusterTls {
                 ? Map.of()
                 : Map.of(
                         "tls.mode", mode.text(),
+                        "auth.mode", "optional",
                         "tls.ca-file", files().resolve("ca.crt").toString(),
                         "tls.cert-file", files().resolve("member.crt").toString(),
                         "tls.key-file", files().resolve("member.key").toString());
     }
 
-    TlsConfig configOf(String member) {
-        return TlsConfig.of(
-                new ConfigLoader(TlsConfig.SETTINGS).flags(settingsOf(member)).load());
+    /** The configuration of a separate manager, which shares the TLS settings that the options give the servers. */
+    TlsConfig configOf(String member, Map<String, String> ofServers) {
+        return TlsConfig.of(new ConfigLoader(TlsConfig.SETTINGS)
+                .flags(settingsOf(member))
+                .flags(Maps.filterKeys(ofServers, key -> TlsConfig.SETTINGS.byKey(key) != null))
+                .load());
     }
 
     Optional<TlsOptions> client() {

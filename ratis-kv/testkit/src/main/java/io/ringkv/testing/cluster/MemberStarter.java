@@ -81,7 +81,7 @@ final class MemberStarter {
         return ManagerProcess.start(ManagerConfig.local(directory.resolve(name))
                 .withEventLoops(() -> links.loops(name, 1))
                 .withLabel(name)
-                .withTls(tls.configOf(name))
+                .withTls(tls.configOf(name, options.serverSettings()))
                 .withLiveness(new LivenessLimits(500, 3_000, options.downAfter().toMillis()))
                 .withElectionTimeoutMillis(options.electionTimeoutMinMillis(), options.electionTimeoutMaxMillis()));
     }

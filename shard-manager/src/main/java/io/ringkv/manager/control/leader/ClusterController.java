@@ -45,7 +45,6 @@ import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ReplicaReport;
-import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -392,7 +391,6 @@ public final class ClusterController {
                 .filter(shard -> Instructions.isBeingRecovered(shard, heartbeats))
                 .map(this::noticeOfRecovery)
                 .forEach(notices::add);
-        KeyspaceRules.warning(state.access().exposed()).ifPresent(notices::add);
         notices.addAll(upgrade.notices(state));
         notices.addAll(watch.notices());
         notices.addAll(handicaps.notices(state));

@@ -94,7 +94,7 @@ final class BrowserIT {
             String address = Http.addressOf(cluster, node);
             browser.open("http://" + address + "/");
             browser.awaitText("#keyspaces", "default");
-            assertThat(browser.text("#exposure, #keyspace-warnings")).isBlank();
+            assertThat(browser.text("#keyspace-warnings")).isBlank();
 
             for (String source : new String[] {"orders", "moved"}) {
                 run(cluster, "keyspace create " + source);
@@ -107,10 +107,6 @@ final class BrowserIT {
             browser.awaitText("#mirrors tbody", "^orders-copykeyspace orders at .* s0No process");
             browser.awaitText("#keyspaces", "movedFenced");
             browser.awaitText("#keyspace-warnings", "problem: orders-copyFenced .*: moved");
-
-            Http.send("PUT", address, "/v1/keyspaces/shop", "{\"rootPassword\": \"secret\"}");
-            browser.awaitText("#exposure", "keyspace shop; the other ports are open to everybody");
-            assertThat(browser.text("#operations")).doesNotContain("open to everybody");
 
             showsASlowedKeyspace(browser, cluster, node);
             browser.screenshot(Files.createDirectories(SourceTree.ROOT.resolve("target/console"))

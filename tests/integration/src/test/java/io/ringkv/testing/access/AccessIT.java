@@ -18,6 +18,7 @@ import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
+import io.ringkv.rpc.support.HostPort;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.process.ClusterPorts;
@@ -58,8 +59,10 @@ final class AccessIT {
 
     AccessIT(@TempDir Path directory) {
         this.directory = directory;
-        this.cluster = EmbeddedCluster.start(
-                EmbeddedClusterOptions.ofServers(3).withShards(1).withDirectory(directory));
+        this.cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(3)
+                .withShards(1)
+                .withDirectory(directory)
+                .withServerSetting("tls.mode", "off"));
         this.calls = new Calls(cluster);
     }
 
@@ -99,8 +102,10 @@ final class AccessIT {
         run(Map.of(), "user add ann --role bob --new-password-file " + file);
         Map<String, String> admin = Calls.as(cluster.enableAuthentication());
         calls.awaitRules();
-        assertThat(run(admin, "auth enable")).contains("Warning: without TLS");
-        assertThat(calls.command(admin, "doctor").text()).contains("enabled, but without TLS");
+        String raftPort = String.valueOf(
+                HostPort.parse(cluster.server("s1").addresses().raft()).port());
+        assertThat(run(admin, "auth enable")).contains("Warning: Without TLS", raftPort);
+        assertThat(calls.command(admin, "doctor").text()).contains("enabled, but without TLS", raftPort);
         assertThat(run(Map.of("RINGKV_USER", "ann", "RINGKV_PASSWORD", PASSWORD), "shell --exec=auth\tstatus"))
                 .contains("You are ann");
         checkForwarding(admin, bob);

@@ -52,6 +52,7 @@ final class ArchitectureRules {
             "..main..",
             "..raft..",
             "..rpc..",
+            "process.tls", // TLS libraries verify a certificate by the system's clock
             "client.wiring..",
             "client.backup",
             "support.restore",

@@ -4,7 +4,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.TlsOptions;
-import io.ringkv.process.tls.CertificateAuthority;
+import io.ringkv.process.tls.CertificateDirectory;
 import io.ringkv.process.tls.TlsMode;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.TlsStatus;
@@ -40,7 +40,7 @@ final class TlsChangesIT {
                         EmbeddedClusterOptions.ofServers(3).withShards(2).withTls(true));
                 Load load = new Load(cluster.newClient())) {
             Path files = cluster.tlsDirectory();
-            CertificateAuthority authority = new CertificateAuthority(next, Instant.now(), new SecureRandom());
+            CertificateDirectory authority = new CertificateDirectory(next, Instant.now(), new SecureRandom());
             authority.create();
             Instant expiry = authority.issueMember("member", List.of("127.0.0.1"), Duration.ofDays(90));
             authority.issueClient("client", "admin", Duration.ofDays(90));
@@ -57,7 +57,7 @@ final class TlsChangesIT {
             Files.delete(files.resolve("member.crt"));
             String both = Files.readString(files.resolve("ca.crt")) + Files.readString(next.resolve("ca.crt"));
             Files.writeString(files.resolve("ca.crt"), both);
-            Instant renewed = new CertificateAuthority(files, Instant.now(), new SecureRandom())
+            Instant renewed = new CertificateDirectory(files, Instant.now(), new SecureRandom())
                     .issueMember("member", List.of("127.0.0.1"), Duration.ofDays(60));
             awaitAll(cluster, EXPIRY, value -> value == renewed.getEpochSecond());
             load.awaitProgress();

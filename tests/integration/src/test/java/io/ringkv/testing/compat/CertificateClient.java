@@ -1,6 +1,6 @@
 package io.ringkv.testing.compat;
 
-import io.ringkv.process.tls.CertificateAuthority;
+import io.ringkv.process.tls.CertificateDirectory;
 import io.ringkv.rpc.tls.PemFile;
 import java.io.IOException;
 import java.net.URI;
@@ -29,7 +29,7 @@ public final class CertificateClient {
 
     /** With a certificate that was issued at this time, and is still valid. */
     CertificateClient(Path tls, String commonName, Instant issued) throws IOException, GeneralSecurityException {
-        new CertificateAuthority(tls, issued, new SecureRandom())
+        new CertificateDirectory(tls, issued, new SecureRandom())
                 .issueClient(
                         "user",
                         commonName,

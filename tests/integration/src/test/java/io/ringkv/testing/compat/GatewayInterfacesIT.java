@@ -70,6 +70,7 @@ final class GatewayInterfacesIT {
     @Test
     void keepsMetrics() throws IOException {
         List<String> missing = new ArrayList<>(Release.latest().lines("metrics.txt"));
+        missing.removeIf(metric -> Removals.isIntended("metrics.txt", metric));
         // A manager refreshes the cluster's metrics in the background.
         EmbeddedCluster.await(
                 Duration.ofSeconds(30),

@@ -182,6 +182,7 @@ final class JsonFields {
             user token bob admin
             user grant bob admin
             completion bash
+            init --dir DIR/keys
             tls init --dir DIR/tls --hosts localhost
             tls issue --dir DIR/tls --user ada
             overload --callers 1 --factor 2 --clients 1 --keys 10 --warm-up 100ms --time 500ms

@@ -144,6 +144,12 @@ final class MixedCluster implements AutoCloseable {
         addedServerSettings.add("snapshot.copy-max=0B");
     }
 
+    /** Replaces the further settings of the nodes and servers that start from now on. */
+    void useSettings(String... settings) {
+        addedServerSettings.clear();
+        addedServerSettings.addAll(List.of(settings));
+    }
+
     /** Runs {@code ringkv} of a distribution under a name of its own. */
     void launch(String name, Path distribution, List<String> arguments) throws IOException {
         List<String> words =

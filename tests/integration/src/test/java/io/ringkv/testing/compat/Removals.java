@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What this build removes on purpose from the interfaces of the latest release, whose manual does not show it. Empty
- * the list when the next release is recorded.
+ * What this build removes on purpose from the interfaces of the latest release, because its manual does not show it or
+ * the release notes give the upgrade step. Empty the list when the next release is recorded.
  */
 final class Removals {
     /**
@@ -18,6 +18,10 @@ final class Removals {
     private static final Map<String, List<String>> INTENDED = Map.of(
             "commands.txt",
             List.of(".* --door-[a-z-]+=VALUE"),
+            "gateway.txt",
+            List.of("redis .*; AUTH nobody secret \\| .*"),
+            "metrics.txt",
+            List.of(".* ringkv_exposed_keyspaces gauge"),
             "cluster-script.txt",
             List.of("mend"),
             ApiJar.CLIENT.fileName(),
@@ -62,10 +66,14 @@ final class Removals {
                         .toList());
     }
 
+    static boolean isIntended(String file, String line) {
+        return INTENDED.getOrDefault(file, List.of()).stream().anyMatch(line::matches);
+    }
+
     /** Fails if a removal is not in the list, or if an entry of the list matches no removal. */
     static void assertIntended(String file, List<String> removed) {
         List<String> intended = INTENDED.getOrDefault(file, List.of());
-        assertThat(removed.stream().filter(line -> intended.stream().noneMatch(line::matches)))
+        assertThat(removed.stream().filter(line -> !isIntended(file, line)))
                 .as("in %s of the latest release, but missing from this build", file)
                 .isEmpty();
         assertThat(intended.stream().filter(entry -> removed.stream().noneMatch(line -> line.matches(entry))))

@@ -24,7 +24,7 @@ import io.ringkv.mirror.cluster.ShardWorkers;
 import io.ringkv.mirror.etcd.EtcdSource;
 import io.ringkv.mirror.etcd.MemberProcesses;
 import io.ringkv.mirror.plan.Outcome;
-import io.ringkv.process.tls.CertificateAuthority;
+import io.ringkv.process.tls.CertificateDirectory;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.support.ClockRevisions;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -379,7 +379,7 @@ final class MirrorIT {
     @Test
     void recognizesTheRunningProcessOfAnEtcdThatRequiresCertificates() {
         Path tls = directory.resolve("tls");
-        CertificateAuthority authority = new CertificateAuthority(tls, Instant.now(), new SecureRandom());
+        CertificateDirectory authority = new CertificateDirectory(tls, Instant.now(), new SecureRandom());
         authority.create();
         authority.issueMember("member", List.of("127.0.0.1"), Duration.ofDays(1));
         int port = ClusterPorts.freeBase("127.0.0.1");

@@ -11,9 +11,6 @@ import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.Secrets;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
-import java.io.InputStream;
-import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -112,14 +109,10 @@ final class ProtectionIT {
         assertThat(doctor)
                 .containsPattern("empty password: old/emptied\\R")
                 .containsPattern("no bcrypt hash: old/emptied, old/root\\R");
-        assertThat(List.of(doctor, command(cluster, 0, "status --wait ready"), command(cluster, 0, "auth status")))
+        assertThat(List.of(doctor, command(cluster, 0, "auth status")))
                 .allSatisfy(report -> assertThat(report)
                         .containsPattern("only the etcd ports of keyspace.* old")
                         .contains("ringkv auth enable"));
-        try (InputStream metrics =
-                URI.create("http://" + address("http") + "/metrics").toURL().openStream()) {
-            assertThat(metrics).asString(StandardCharsets.UTF_8).containsPattern("ringkv_exposed_keyspaces [1-9]");
-        }
         try (EtcdProcess etcd = restoreIntoEtcd("old")) {
             assertThat(etcdctl(directory, etcd.address, "--user root:secret auth status"))
                     .contains("true");

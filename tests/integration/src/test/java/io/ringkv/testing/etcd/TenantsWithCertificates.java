@@ -10,7 +10,7 @@ import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.keyspace.KeyspaceCalls;
-import io.ringkv.process.tls.CertificateAuthority;
+import io.ringkv.process.tls.CertificateDirectory;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
@@ -66,7 +66,7 @@ abstract class TenantsWithCertificates {
     final PortClient issue(String user, @Nullable String keyspaceId) {
         Path files = cluster.tlsDirectory();
         String name = user.replace('/', '_') + ports.size();
-        new CertificateAuthority(files, Instant.now(), new SecureRandom())
+        new CertificateDirectory(files, Instant.now(), new SecureRandom())
                 .issueClient(name, user, keyspaceId, Duration.ofDays(1));
         TlsOptions tls = TlsOptions.trusting(files.resolve("ca.crt"))
                 .withCertificate(files.resolve(name + ".crt"), files.resolve(name + ".key"));

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.client.TlsOptions;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.common.wire.KeyspaceMessages;
-import io.ringkv.process.tls.CertificateAuthority;
+import io.ringkv.process.tls.CertificateDirectory;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.support.KeyspaceMirrors;
@@ -56,7 +56,7 @@ final class UndatedFenceIT {
 
     private static PortClient connect(EmbeddedCluster cluster, String name, @Nullable String keyspaceId) {
         Path files = cluster.tlsDirectory();
-        new CertificateAuthority(files, Instant.now(), new SecureRandom())
+        new CertificateDirectory(files, Instant.now(), new SecureRandom())
                 .issueClient(name, "kube", keyspaceId, Duration.ofDays(1));
         TlsOptions tls = TlsOptions.trusting(files.resolve("ca.crt"))
                 .withCertificate(files.resolve(name + ".crt"), files.resolve(name + ".key"));

@@ -7,7 +7,7 @@ import io.ringkv.cli.command.CliContext;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.Prerequisites;
 import io.ringkv.common.SourceTree;
-import io.ringkv.process.tls.CertificateAuthority;
+import io.ringkv.process.tls.CertificateDirectory;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -65,7 +65,7 @@ final class SecureClusterIT {
                 .matcher(up.text)
                 .results()
                 .forEach(variable -> EXPORTED.put(variable.group(1), variable.group(2)));
-        new CertificateAuthority(
+        new CertificateDirectory(
                         root.resolve("cluster/tls"), Instant.now().minus(Duration.ofDays(2)), new SecureRandom())
                 .issueClient("expired", "admin", Duration.ofDays(1));
         assertThat(ringkv("tls init --hosts 127.0.0.1 --dir " + root.resolve("other")).exitCode)
@@ -74,7 +74,7 @@ final class SecureClusterIT {
     }
 
     private static void signInByCertificate() {
-        new CertificateAuthority(root.resolve("cluster/tls"), Instant.now(), new SecureRandom())
+        new CertificateDirectory(root.resolve("cluster/tls"), Instant.now(), new SecureRandom())
                 .issueClient("eve", "eve", Duration.ofDays(1));
         String eve = flags("--tls-", root.resolve("cluster/tls/eve").toString());
         assertThat(ringkv("auth status").text).contains("You are admin, an admin, over TLS");
@@ -86,7 +86,7 @@ final class SecureClusterIT {
                 Duration.ofSeconds(60),
                 () -> ringkv("get k" + eve).text.contains("PERMISSION_DENIED"),
                 () -> "eve is unknown");
-        new CertificateAuthority(root.resolve("cluster/tls"), Instant.now(), new SecureRandom())
+        new CertificateDirectory(root.resolve("cluster/tls"), Instant.now(), new SecureRandom())
                 .issueClient("nobody", "nobody", Duration.ofDays(1));
         shell("echo " + PASSWORD + " >password");
         assertThat(ringkv("user add ann --role admin --new-password-file " + root.resolve("password")).exitCode)
