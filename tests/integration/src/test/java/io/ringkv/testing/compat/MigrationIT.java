@@ -71,7 +71,7 @@ final class MigrationIT {
 
     static List<Arguments> dataSets() throws IOException {
         List<Arguments> sets = new ArrayList<>();
-        for (Release release : Release.all()) {
+        for (Release release : Release.inTurn(Release.all())) {
             if (Migration.isPending(release.level())) {
                 sets.add(arguments(release, "killed", List.of("m2", "m3", "s1", "s3", "s4"), List.of("m1", "s2")));
             }

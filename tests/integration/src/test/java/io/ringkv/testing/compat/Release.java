@@ -3,12 +3,14 @@ package io.ringkv.testing.compat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.Prerequisites;
+import io.ringkv.common.Rotation;
 import io.ringkv.common.SourceTree;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -45,6 +47,21 @@ record Release(Path directory) {
         }
         return levels.keySet().stream()
                 .sorted(Comparator.comparing(levels::get))
+                .toList();
+    }
+
+    /** The given ones; in a rotation, the latest release, the newer formats, and one other in turn. */
+    static List<Release> inTurn(List<Release> releases) throws IOException {
+        Release latest = latest();
+        List<Release> older = new ArrayList<>();
+        for (Release release : releases) {
+            if (release.level() <= latest.level() && !release.equals(latest)) {
+                older.add(release);
+            }
+        }
+        List<Release> chosen = Rotation.share(older, 1);
+        return releases.stream()
+                .filter(release -> chosen.contains(release) || !older.contains(release))
                 .toList();
     }
 

@@ -56,13 +56,14 @@ final class StoredDataIT {
 
     /** A server may rebuild the stores of these data sets, because their snapshots are copies. */
     static Stream<Arguments> dataSets() throws IOException {
-        Stream<Arguments> releases = Release.all().stream()
+        Stream<Arguments> releases = Release.inTurn(Release.all()).stream()
                 .flatMap(release -> Stream.of(
                         arguments(release, "stopped", true),
                         arguments(release, "stopped", false),
                         arguments(release, "killed", true)));
         return Stream.concat(
-                releases, Release.formatVersions().stream().map(commit -> arguments(commit, "killed", true)));
+                releases,
+                Release.inTurn(Release.formatVersions()).stream().map(commit -> arguments(commit, "killed", true)));
     }
 
     @ParameterizedTest(name = "{0}, {1}, with stores: {2}")
@@ -153,9 +154,9 @@ final class StoredDataIT {
     }
 
     static List<Release> withNodes() throws IOException {
-        return Stream.concat(Release.all().stream(), Release.formatVersions().stream())
+        return Release.inTurn(Stream.concat(Release.all().stream(), Release.formatVersions().stream())
                 .filter(Release::hasNodes)
-                .toList();
+                .toList());
     }
 
     static Stream<Arguments> nodeDataSets() throws IOException {

@@ -36,10 +36,17 @@ final class LongTestsTest {
     }
 
     private static List<String> chosen(int turn, List<String> changed) throws IOException, InterruptedException {
+        return chosen(turn, changed, 4);
+    }
+
+    private static List<String> chosen(int turn, List<String> changed, int cores)
+            throws IOException, InterruptedException {
         List<String> command =
                 new ArrayList<>(List.of(SourceTree.path(".ci/long-tests").toString(), Integer.toString(turn)));
         command.addAll(changed);
-        Process script = new ProcessBuilder(command).redirectErrorStream(true).start();
+        ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+        builder.environment().put("CI_CORES", Integer.toString(cores));
+        Process script = builder.start();
         String output = new String(script.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(script.waitFor()).as(output).isZero();
         assertThat(output.lines()).hasSameSizeAs(table());
@@ -99,6 +106,18 @@ final class LongTestsTest {
             }
             assertThat(reached).containsAll(system).containsAll(testsOf("exclusive"));
         }
+    }
+
+    @Test
+    void onTwoCoresTheTurnsStillReachEverySystemTest() throws Exception {
+        List<String> system = testsOf("system");
+        Set<String> reached = new HashSet<>();
+        for (int turn = 0; 2 * turn < system.size(); turn++) {
+            List<String> tests = chosen(turn, List.of(MIRROR, "README.md"), 2);
+            assertThat(tests).hasSize(4);
+            reached.addAll(tests);
+        }
+        assertThat(reached).hasSameElementsAs(system);
     }
 
     @Test
