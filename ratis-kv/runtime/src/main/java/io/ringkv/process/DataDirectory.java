@@ -1,6 +1,5 @@
 package io.ringkv.process;
 
-import com.google.common.collect.Sets;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -14,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -119,19 +117,15 @@ public final class DataDirectory<I> implements AutoCloseable {
         }
     }
 
-    /**
-     * Ratis and the stores create their files by the umask, so only the directory keeps them private. If it is closed
-     * to others already, its operator has chosen the rights of its group.
-     */
+    /** Ratis and the stores create their files by the umask, so only the directory keeps them private. */
     private static void closeToOthers(Path path) {
         try {
             Set<PosixFilePermission> present = Files.getPosixFilePermissions(path);
-            if (!Collections.disjoint(present, PosixFilePermissions.fromString("------rwx"))) {
-                Files.setPosixFilePermissions(
-                        path, Sets.intersection(present, PosixFilePermissions.fromString("rwx------")));
+            if (present.retainAll(PosixFilePermissions.fromString("rwx------"))) {
+                Files.setPosixFilePermissions(path, present);
             }
         } catch (IOException | UnsupportedOperationException e) {
-            LOG.warn("event=data-directory-not-private reason=\"{}\" advice=\"Run chmod o= on it\"", e.toString());
+            LOG.warn("event=data-directory-not-private reason=\"{}\" advice=\"Run chmod go= on it\"", e.toString());
         }
     }
 

@@ -298,21 +298,6 @@ final class SignInTest {
         }
     }
 
-    @Test
-    void closesTheDataDirectoryToOthersOnceThereAreRules(@TempDir Path directory) throws Exception {
-        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
-        try (AccessControl access = server(directory)) {
-            assertThat(access.store()).isTrue();
-            assertThat(Files.getPosixFilePermissions(directory))
-                    .isEqualTo(PosixFilePermissions.fromString("rwxr-xr-x"));
-
-            access.enforce(RULES);
-            assertThat(access.store()).isTrue();
-            assertThat(Files.getPosixFilePermissions(directory))
-                    .isEqualTo(PosixFilePermissions.fromString("rwxr-x---"));
-        }
-    }
-
     private AccessControl server(Path directory) {
         return new AccessControl(directory, false, () -> {}, true, clock, InstantSource.fixed(Instant.EPOCH));
     }

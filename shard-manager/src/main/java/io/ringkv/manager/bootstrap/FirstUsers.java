@@ -67,7 +67,9 @@ public final class FirstUsers {
     }
 
     private void advance(Policy rules) {
-        List<String> missing = Stream.concat(config.auth().firstAdmins().stream(), config.auth().firstUsers().stream())
+        List<String> admins = config.firstAdmins(name -> rules.users()
+                .anyMatch(user -> user.getCertificate() && user.getName().endsWith("/" + name)));
+        List<String> missing = Stream.concat(admins.stream(), config.auth().firstUsers().stream())
                 .distinct()
                 .filter(name -> !rules.hasUser(name))
                 .toList();
@@ -85,7 +87,7 @@ public final class FirstUsers {
         }
         for (String name : missing) {
             User.Builder user = User.newBuilder().setCertificate(true);
-            if (config.auth().firstAdmins().contains(name)) {
+            if (admins.contains(name)) {
                 user.addRoles(AccessChanges.ADMIN);
             }
             change(AccessChange.newBuilder().setName(name).setAddUser(user));

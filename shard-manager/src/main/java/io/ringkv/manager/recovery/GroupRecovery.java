@@ -22,6 +22,7 @@ import io.ringkv.process.DataDirectory;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.ProcessSettings;
+import io.ringkv.process.tls.Exposure;
 import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.RaftMember;
@@ -175,6 +176,7 @@ public final class GroupRecovery implements AutoCloseable {
         opened.requireLevel(state.level());
         LogPosition start = new LogPosition(plan.floor(), 1);
         try {
+            Exposure.record(request.config().tls(), opened.path());
             DurableFiles.createDirectories(log);
             Path snapshot = log.resolve("recovered-snapshot.new");
             DurableFiles.replace(snapshot, SnapshotCodec.encode(new StateSnapshot(start.term(), start.index(), state)));

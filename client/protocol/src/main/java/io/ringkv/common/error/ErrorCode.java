@@ -314,7 +314,8 @@ public enum ErrorCode {
             830,
             ExitCode.FORBIDDEN,
             "One side did not accept the other's certificate, or the port does not use TLS.",
-            "Check the CA, the dates and host names of the certificates, and the server's log."),
+            "Check the CA, the dates and host names of the certificates, and the server's log. The command line uses"
+                    + " the key of this machine's package by itself; for a port without TLS, pass --tls-ca off."),
     TLS_REQUIRED(
             831,
             ExitCode.FORBIDDEN,

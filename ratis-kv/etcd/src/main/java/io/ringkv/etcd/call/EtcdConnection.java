@@ -261,7 +261,10 @@ public final class EtcdConnection {
             boolean mayBeShort = port.isShared
                     && policy().deleted(KeyspaceNames.keyspaceOf(name)).lives().isEmpty();
             for (String user : mayBeShort ? List.of(name, KeyspaceNames.of(port.keyspace, name)) : List.of(name)) {
-                if (policy().user(user).getCertificate()) {
+                // A certificate for one keyspace never signs in as a user of the whole cluster.
+                if (policy().user(user).getCertificate()
+                        && (peer().keyspaceIds().isEmpty()
+                                || !policy().keyspaceOfUser(user).isEmpty())) {
                     return Claim.onEtcdPort(Claim.Kind.CERTIFICATE, user, "");
                 }
             }

@@ -47,7 +47,7 @@ public record Claim(Kind kind, String user, String secret) {
     }
 
     private static Claim ofCertificate(PeerIdentity peer) {
-        String name = peer.commonName();
+        String name = peer.unboundName();
         if (peer.member()) {
             return new Claim(Kind.MEMBER_CERTIFICATE, "", "");
         }

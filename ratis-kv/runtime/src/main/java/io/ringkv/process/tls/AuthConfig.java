@@ -12,9 +12,10 @@ import java.util.Locale;
  * The settings by which TLS implies authentication, and their values.
  *
  * @param firstAdmins the users with the role admin that a cluster gets before it enables authentication by itself
+ * @param areAdminsWritten whether the operator has named those
  * @param firstUsers the same without a role
  */
-public record AuthConfig(Mode mode, List<String> firstAdmins, List<String> firstUsers) {
+public record AuthConfig(Mode mode, List<String> firstAdmins, boolean areAdminsWritten, List<String> firstUsers) {
     /** The user of {@code admin.pem}. */
     static final String FIRST_ADMIN = "admin";
 
@@ -37,7 +38,8 @@ public record AuthConfig(Mode mode, List<String> firstAdmins, List<String> first
             SettingTypes.listOf(SettingTypes.text()),
             List.of(FIRST_ADMIN),
             "Admins who sign in by certificate. The cluster adds them before it enables authentication by itself."
-                    + " The default does not apply if tls.member-names is set, because such a CA may sign for others.");
+                    + " The default applies only if RingKV has created all CAs of clients, and no keyspace has a user of"
+                    + " that name, because others might otherwise hold such a certificate.");
     private static final Setting<List<String>> FIRST_USERS = Setting.of(
             "auth.first-users",
             SettingTypes.listOf(SettingTypes.text()),
@@ -45,7 +47,7 @@ public record AuthConfig(Mode mode, List<String> firstAdmins, List<String> first
             "Like auth.first-admins, but without a role. That is enough to read the metrics.");
 
     static final Settings SETTINGS = Settings.of(MODE, FIRST_ADMINS, FIRST_USERS);
-    static final AuthConfig DEFAULTS = new AuthConfig(Mode.AUTO, List.of(FIRST_ADMIN), List.of());
+    static final AuthConfig DEFAULTS = new AuthConfig(Mode.AUTO, List.of(FIRST_ADMIN), false, List.of());
 
     /** Copies the lists. */
     public AuthConfig {
@@ -53,11 +55,11 @@ public record AuthConfig(Mode mode, List<String> firstAdmins, List<String> first
         firstUsers = List.copyOf(firstUsers);
     }
 
-    /** @param isSharedCa whether others than the cluster's operators may get a certificate for the name admin */
-    static AuthConfig of(Config config, boolean isSharedCa) {
+    static AuthConfig of(Config config) {
         return new AuthConfig(
                 Mode.valueOf(config.get(MODE).toUpperCase(Locale.ROOT)),
-                isSharedCa && config.origin(FIRST_ADMINS).equals(Origin.DEFAULT) ? List.of() : config.get(FIRST_ADMINS),
+                config.get(FIRST_ADMINS),
+                !config.origin(FIRST_ADMINS).equals(Origin.DEFAULT),
                 config.get(FIRST_USERS));
     }
 }

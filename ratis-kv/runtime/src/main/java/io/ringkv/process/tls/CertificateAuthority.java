@@ -56,6 +56,7 @@ public final class CertificateAuthority {
 
     private static final Pattern HOST_NAME =
             Pattern.compile("(\\*\\.)?([A-Za-z0-9-]{1,63}\\.){0,20}[A-Za-z0-9-]{1,63}");
+    private static final String NAME_PREFIX = "RingKV CA ";
     private static final int SERIAL_BITS = 127;
 
     private final KeyedCertificate own;
@@ -70,7 +71,7 @@ public final class CertificateAuthority {
 
     /** Creates a CA. Its name is unique, so that it can be trusted beside its predecessor. */
     public static CertificateAuthority create(Instant now, Instant expiry, SecureRandom random) {
-        X500Name name = nameOf("RingKV CA " + new BigInteger(32, random).toString(16));
+        X500Name name = nameOf(NAME_PREFIX + new BigInteger(32, random).toString(16));
         try {
             KeyPair keys = newKeys(random);
             X509v3CertificateBuilder certificate = begin(name, name, keys, now.minus(BACKDATING), expiry, random)
@@ -100,6 +101,13 @@ public final class CertificateAuthority {
                 certificates.path(),
                 "has no certificate of a CA whose private key is in " + key,
                 "Use the cluster.key of ringkv init, or the two files of one CA");
+    }
+
+    /**
+     * Whether a trusted certificate is, or was issued by, a CA from {@link #create}, which signs for no other service.
+     */
+    static boolean isOfOwnCa(X509Certificate certificate) {
+        return certificate.getIssuerX500Principal().getName().startsWith("CN=" + NAME_PREFIX);
     }
 
     /** Throws {@code INVALID_ARGUMENT} unless there are hosts and each is a DNS name or an IP address. */

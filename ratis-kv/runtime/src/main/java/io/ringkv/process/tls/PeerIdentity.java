@@ -61,11 +61,17 @@ public record PeerIdentity(
         return Attributes.newBuilder().set(LOCAL, THIS_PROCESS);
     }
 
+    /** The name, unless the certificate is bound to a keyspace, which only the etcd ports can check. */
+    public @Nullable String unboundName() {
+        return keyspaceIds.isEmpty() ? commonName : null;
+    }
+
     /** Adds what makes the receiver of a forwarded call see this peer in place of the member that forwards. */
     public void forwardIn(Metadata headers) {
         if (!member) {
             headers.put(
-                    FORWARDED_NAME, Objects.requireNonNullElse(commonName, "").getBytes(StandardCharsets.UTF_8));
+                    FORWARDED_NAME,
+                    Objects.requireNonNullElse(unboundName(), "").getBytes(StandardCharsets.UTF_8));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.ringkv.process.tls;
 
+import io.ringkv.rpc.tls.PemFile;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.process.config.Config;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -147,6 +149,18 @@ public record TlsConfig(
         return requiresAuthentication() || (key != null && auth.mode() != AuthConfig.Mode.OPTIONAL);
     }
 
+    /**
+     * The first admins that the cluster may add. Reads the CA file.
+     *
+     * @param isTaken whether a user of a keyspace signs in with a certificate for this name
+     */
+    public List<String> firstAdmins(Predicate<String> isTaken) {
+        boolean applies = auth.areAdminsWritten()
+                || (auth.firstAdmins().stream().noneMatch(isTaken)
+                        && PemFile.read(caFile).certificates().stream().allMatch(CertificateAuthority::isOfOwnCa));
+        return applies ? auth.firstAdmins() : List.of();
+    }
+
     List<Path> files() {
         return List.of(caFile, certificateFile, keyFile, memberCaFile, publicCertificateFile, publicKeyFile);
     }
@@ -177,7 +191,7 @@ public record TlsConfig(
      */
     public static TlsConfig of(Config config) {
         boolean isModeWritten = !config.get(MODE).equals("auto");
-        AuthConfig auth = AuthConfig.of(config, !config.get(MEMBER_NAMES).equals(List.of(MEMBER_NAME)));
+        AuthConfig auth = AuthConfig.of(config);
         if (config.get(MODE).equals("off")) {
             if (auth.mode() == AuthConfig.Mode.REQUIRED) {
                 throw invalid("auth.mode required needs TLS, but tls.mode is off", "Remove one of the two");

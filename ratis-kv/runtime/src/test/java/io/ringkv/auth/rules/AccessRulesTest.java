@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.grpc.Metadata;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessDelta;
@@ -194,6 +195,16 @@ final class AccessRulesTest {
         }
         assertThat(policy.rightsOf(Claim.of(null, new PeerIdentity(true, true, "ann")), NO_PROOF))
                 .isSameAs(Rights.MEMBER);
+    }
+
+    @Test
+    void aCertificateForOneKeyspaceNamesNoUserOfTheClusterEvenIfItsCallIsForwarded() {
+        PeerIdentity bound = new PeerIdentity(true, false, "admin", 0, List.of("5f0c9a7e31b2d483"));
+        Metadata headers = new Metadata();
+        bound.forwardIn(headers);
+
+        assertThat(Claim.of(null, bound)).isEqualTo(Claim.NONE);
+        assertThat(Claim.of(null, PeerIdentity.THIS_PROCESS.originOf(headers))).isEqualTo(Claim.NONE);
     }
 
     @Test

@@ -12,6 +12,8 @@ import io.ringkv.support.file.AccessRulesFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -82,12 +84,19 @@ final class ExposureTest {
     }
 
     @Test
-    void theCaOfACompanyMakesNobodyAnAdminUnlessAsked() {
-        assertThat(configOf("FILES").auth().firstAdmins()).containsExactly("admin");
-        assertThat(configOf("FILES tls.member-names=kv1").auth().firstAdmins()).isEmpty();
-        assertThat(configOf("FILES tls.member-names=kv1 auth.first-admins=admin")
-                        .auth()
-                        .firstAdmins())
+    void nobodyBecomesAnAdminUnaskedIfOthersMayHoldACertificateForTheName() throws Exception {
+        Path key = directory.resolve("cluster.key");
+        ClusterKey.complete(key, Instant.now(), new SecureRandom());
+        Path both = Files.writeString(
+                directory.resolve("both.crt"),
+                Files.readString(directory.resolve("ca.crt"))
+                        + Issued.root("Company").chain());
+        String shared = "key=" + key + " tls.ca-file=" + both;
+
+        assertThat(configOf("key=" + key).firstAdmins(_ -> false)).containsExactly("admin");
+        assertThat(configOf("key=" + key).firstAdmins("admin"::equals)).isEmpty();
+        assertThat(configOf(shared).firstAdmins(_ -> false)).isEmpty();
+        assertThat(configOf(shared + " auth.first-admins=admin").firstAdmins(_ -> true))
                 .containsExactly("admin");
     }
 

@@ -169,6 +169,9 @@ final class ClusterKeyIT {
     void aServiceMakesItsKeyOnlyWhenItIsNewAndAnOpenBackupIsRestoredClosed() throws IOException {
         Path own = root.resolve("keys/cluster.key");
         Path backup = root.resolve("backup");
+        Files.createDirectory(
+                root.resolve("open"),
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxr-x---")));
         NodeProcess open = nodes.start("open", Map.of());
         run(0, "put k v --timeout 60s --endpoints " + address(open));
         run(0, "user add ann --no-password --endpoints " + address(open));
