@@ -12,6 +12,7 @@ import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.file.PrivateFiles;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.parsing.BoundedRequests;
@@ -229,7 +230,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
     }
 
     private static void write(Path file, StandardOpenOption mode, byte[] bytes) throws IOException {
-        try (FileChannel channel = AuditLog.openPrivate(file, mode)) {
+        try (FileChannel channel = PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE, mode)) {
             Channels.newOutputStream(channel).write(bytes);
             channel.force(true);
         }

@@ -1,6 +1,7 @@
 package io.ringkv.auth;
 
 import com.google.protobuf.TextFormat;
+import io.ringkv.common.file.PrivateFiles;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.Span;
@@ -13,11 +14,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -181,7 +180,7 @@ final class AuditLog {
             if (Files.exists(file) && Files.size(file) + line.length() > fileBytesMax) {
                 rotate(name, name.equals(NAME) ? OLD_FILES : OLD_EXCESS_FILES);
             }
-            try (FileChannel channel = openPrivate(file, StandardOpenOption.APPEND)) {
+            try (FileChannel channel = PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
                 Channels.newOutputStream(channel).write(line.getBytes(StandardCharsets.US_ASCII));
                 if (syncs) {
                     channel.force(false);
@@ -199,16 +198,5 @@ final class AuditLog {
                 Files.move(newer, directory.resolve(name + "." + number), StandardCopyOption.REPLACE_EXISTING);
             }
         }
-    }
-
-    /** Opens a file for writing. If it is created, only its owner can read it. */
-    static FileChannel openPrivate(Path file, StandardOpenOption mode) throws IOException {
-        Set<StandardOpenOption> options = Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE, mode);
-        return file.getFileSystem().supportedFileAttributeViews().contains("posix")
-                ? FileChannel.open(
-                        file,
-                        options,
-                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
-                : FileChannel.open(file, options);
     }
 }

@@ -1,12 +1,10 @@
 package io.ringkv.cli.shell;
 
+import io.ringkv.common.file.PrivateFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -63,11 +61,8 @@ final class Prompt {
         Path directory = (state.isEmpty() ? Path.of(home, ".local", "state") : Path.of(state)).resolve("ringkv");
         Path file = directory.resolve("history");
         try {
-            Files.createDirectories(directory);
-            Files.newByteChannel(
-                            file,
-                            Set.of(StandardOpenOption.CREATE, StandardOpenOption.APPEND),
-                            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
+            PrivateFiles.createDirectories(directory);
+            PrivateFiles.open(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)
                     .close();
             reader.setVariable(LineReader.HISTORY_FILE, file);
             reader.getHistory().attach(reader);

@@ -10,10 +10,11 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.Expiry;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.file.PrivateFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileSystemException;
 import java.nio.file.FileSystemLoopException;
@@ -122,19 +123,21 @@ public final class ExportOutput {
         try {
             if (Files.exists(target) && !Files.isRegularFile(target)) {
                 // A pipe or a device is written to, never replaced.
-                return export(source, target, bar);
+                return exportAndClose(source, Files.newOutputStream(target), bar);
             }
             Path file = withoutLinks(target);
             // Another export to the same file may be running.
             long process = ProcessHandle.current().pid();
             Path partial = file.resolveSibling(file.getFileName() + "." + process + ".partial");
             try {
-                DataDigest digest = export(source, partial, bar);
+                // A killed process with the same id may have left one.
+                Files.deleteIfExists(partial);
+                DataDigest digest = exportAndClose(source, Channels.newOutputStream(PrivateFiles.create(partial)), bar);
                 try (FileChannel written = FileChannel.open(partial, StandardOpenOption.WRITE)) {
                     // The rename destroys the old file, so the new one must be fsynced first to survive a power cut.
                     written.force(true);
                 }
-                DurableFiles.publish(partial, file);
+                PrivateFiles.publish(partial, file);
                 return digest;
             } finally {
                 // Every export uses a new name, so the leftovers of failed ones would eventually fill the disk.
@@ -159,8 +162,8 @@ public final class ExportOutput {
         return file;
     }
 
-    private DataDigest export(Source source, Path file, ProgressLine bar) throws IOException {
-        try (OutputStream raw = Files.newOutputStream(file);
+    private DataDigest exportAndClose(Source source, OutputStream raw, ProgressLine bar) throws IOException {
+        try (raw;
                 OutputStream out = new BufferedOutputStream(
                         TransferFormat.isGzipName(target) ? new GZIPOutputStream(raw, BUFFER_BYTES) : raw,
                         BUFFER_BYTES)) {

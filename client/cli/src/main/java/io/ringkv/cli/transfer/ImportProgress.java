@@ -2,7 +2,7 @@ package io.ringkv.cli.transfer;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.file.PrivateFiles;
 import io.ringkv.common.id.ClusterId;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -46,7 +46,7 @@ record ImportProgress(ClusterId cluster, long records, String digest) {
     /** Puts this into the file, durably. */
     void save(Path file) throws IOException {
         String text = HEADER + "\n" + cluster + "\n" + records + "\n" + digest + "\n";
-        DurableFiles.replace(file, text.getBytes(StandardCharsets.UTF_8));
+        PrivateFiles.replace(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
     private static RingKvException unusable(Path file, @Nullable Throwable cause) {

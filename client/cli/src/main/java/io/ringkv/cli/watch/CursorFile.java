@@ -3,7 +3,7 @@ package io.ringkv.cli.watch;
 import io.ringkv.client.WatchCursor;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.file.PrivateFiles;
 import io.ringkv.common.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
@@ -67,7 +67,7 @@ final class CursorFile {
             return;
         }
         try {
-            DurableFiles.replace(path, (cursor + "\n").getBytes(StandardCharsets.UTF_8));
+            PrivateFiles.replace(path, (cursor + "\n").getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw RingKvException.builder(ErrorCode.DISK_FAILED)
                     .sentence("The cursor file " + path + " cannot be written")

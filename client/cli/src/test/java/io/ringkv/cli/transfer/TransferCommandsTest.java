@@ -13,6 +13,8 @@ import io.ringkv.common.id.ClusterId;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
@@ -265,6 +267,23 @@ final class TransferCommandsTest {
                     .isZero();
             assertThat(link).isSymbolicLink();
             assertThat(Files.readString(file)).isEqualTo("{\"key\":\"a\",\"value\":\"b\"}\n");
+        }
+    }
+
+    @Test
+    void aNewExportIsPrivateAndAReplacedFileKeepsItsMode() throws IOException {
+        client.put(Bytes.utf8("db/password"), Bytes.utf8("secret")).join();
+        Path file = directory.resolve("all.jsonl");
+        Path link = Files.createSymbolicLink(directory.resolve("link"), file);
+
+        assertThat(CommandRun.of(client, "export", file.toString()).exitCode()).isZero();
+        assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
+
+        for (String mode : List.of("rw-------", "rw-r-----")) {
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
+            assertThat(CommandRun.of(client, "export", link.toString()).exitCode())
+                    .isZero();
+            assertThat(Files.getPosixFilePermissions(file)).isEqualTo(PosixFilePermissions.fromString(mode));
         }
     }
 

@@ -2,6 +2,7 @@ package io.ringkv.client.backup;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.PrivateFiles;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
@@ -68,7 +69,7 @@ public final class BackupArchive implements BackupTarget {
                     throw new ZipException("unexpected file " + name);
                 }
                 try (OutputStream file = new BufferedOutputStream(
-                        Channels.newOutputStream(BackupFiles.create(directory.resolve(name))), BUFFER_BYTES)) {
+                        Channels.newOutputStream(PrivateFiles.create(directory.resolve(name))), BUFFER_BYTES)) {
                     zip.transferTo(file);
                 }
             }

@@ -3,6 +3,7 @@ package io.ringkv.client.backup;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -44,7 +45,7 @@ final class BackupDirectory implements BackupTarget, AutoCloseable {
         if (Files.exists(directory) && !Files.isDirectory(directory)) {
             throw unusable("is not a directory");
         }
-        BackupFiles.createDirectories(directory);
+        PrivateFiles.createDirectories(directory);
         Path real = directory.toRealPath();
         if (!IN_USE.add(real)) {
             throw unusable("is in use by another backup");
@@ -84,7 +85,7 @@ final class BackupDirectory implements BackupTarget, AutoCloseable {
     @Override
     public <T> T add(String name, Content<T> content) {
         Path file = directory.resolve(name);
-        try (FileChannel channel = BackupFiles.create(file)) {
+        try (FileChannel channel = PrivateFiles.create(file)) {
             created.add(file);
             T result = content.writeTo(channel);
             channel.force(true);

@@ -3,51 +3,23 @@ package io.ringkv.client.backup;
 import io.ringkv.common.Sha256;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.file.SortedSpool;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.nio.file.attribute.FileAttribute;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
-/** Creates the files of a backup so that only their owner can read them, and words the errors about them. */
+/** Names, reads and writes the files of a backup, and words the errors about them. */
 public final class BackupFiles {
     /** The limit for files that are read as a whole. */
     private static final int MAX_SMALL_FILE_BYTES = 64 << 20;
 
     private BackupFiles() {}
-
-    /** Creates the directory and its missing parents, durably. */
-    public static void createDirectories(Path directory) throws IOException {
-        Path parent = directory.toAbsolutePath().getParent();
-        if (parent != null && !Files.isDirectory(directory)) {
-            createDirectories(parent);
-            Files.createDirectories(directory, permissions(directory, "rwx------"));
-            DurableFiles.forceDirectory(parent);
-        }
-    }
-
-    /** Fails if the file exists. */
-    public static FileChannel create(Path file) throws IOException {
-        return FileChannel.open(
-                file, Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE), permissions(file, "rw-------"));
-    }
-
-    private static FileAttribute<?>[] permissions(Path path, String mode) {
-        return path.getFileSystem().supportedFileAttributeViews().contains("posix")
-                ? new FileAttribute<?>[] {PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))}
-                : new FileAttribute<?>[0];
-    }
 
     /** The names in a directory, without hidden ones and what the root of a volume has. */
     public static List<String> visibleNames(Path directory) throws IOException {

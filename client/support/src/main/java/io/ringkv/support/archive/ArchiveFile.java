@@ -7,6 +7,7 @@ import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.RecordDigest;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.file.PrivateFiles;
 import io.ringkv.rpc.ArchiveRecord;
 import io.ringkv.rpc.Entry;
 import java.io.IOException;
@@ -52,10 +53,10 @@ final class ArchiveFile {
             this.file = file;
             this.temporary = file.resolveSibling(UNFINISHED);
             try {
-                BackupFiles.createDirectories(
+                PrivateFiles.createDirectories(
                         Objects.requireNonNull(file.toAbsolutePath().getParent()));
                 Files.deleteIfExists(temporary);
-                channel = BackupFiles.create(temporary);
+                channel = PrivateFiles.create(temporary);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }

@@ -4,6 +4,7 @@ import io.ringkv.client.backup.BackupFiles;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.file.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.FileAlreadyExistsException;
@@ -46,7 +47,7 @@ final class DamageRecords {
             String name = file.getFileName().toString();
             unstored.remove(name);
             try {
-                BackupFiles.create(directory.resolve(PREFIX + name)).close();
+                PrivateFiles.create(directory.resolve(PREFIX + name)).close();
                 DurableFiles.forceDirectory(directory);
             } catch (FileAlreadyExistsException ignored) {
                 // An earlier read has found it too.

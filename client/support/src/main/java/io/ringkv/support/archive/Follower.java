@@ -1,6 +1,5 @@
 package io.ringkv.support.archive;
 
-import io.ringkv.client.backup.BackupFiles;
 import io.ringkv.client.backup.Cut;
 import io.ringkv.client.backup.PinnedState;
 import io.ringkv.client.backup.Progress;
@@ -9,6 +8,7 @@ import io.ringkv.client.backup.Waits;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -87,7 +87,7 @@ public final class Follower {
         // Checks the user's rights before anything is created.
         shards.users(options.timeout());
         try {
-            BackupFiles.createDirectories(directory);
+            PrivateFiles.createDirectories(directory);
             try (FileChannel lock = FileChannel.open(
                     directory.resolve(".lock"),
                     StandardOpenOption.CREATE,

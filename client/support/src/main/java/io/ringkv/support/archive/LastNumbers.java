@@ -1,6 +1,6 @@
 package io.ringkv.support.archive;
 
-import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.file.PrivateFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +43,7 @@ record LastNumbers(int point, int segment, int base, long keepMillis) {
     void store(Archive archive) {
         String text = point + " " + segment + " " + base + " " + keepMillis + "\n";
         try {
-            DurableFiles.replace(archive.directory.resolve(FILE), text.getBytes(StandardCharsets.US_ASCII));
+            PrivateFiles.replace(archive.directory.resolve(FILE), text.getBytes(StandardCharsets.US_ASCII));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
