@@ -25,14 +25,14 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "import",
         description = {
-            "Copy the keys, revisions and leases of etcd or its snapshot into a keyspace, and verify the copy.",
+            "Copy the keys, revisions, leases and users of etcd or its snapshot into a keyspace, and verify the copy.",
             "Stop etcd's writers first, or use ringkv keyspace mirror. The keyspace must be absent or empty. After a failure, run the command again."
         },
         footer = {
             "",
             "Examples:",
-            "  ringkv keyspace import default --from-etcd 10.0.0.5:2379 --with-users",
-            "  ringkv keyspace import default --from-snapshot snapshot.db --with-users"
+            "  ringkv keyspace import default --from-etcd 10.0.0.5:2379",
+            "  ringkv keyspace import default --from-snapshot snapshot.db"
         })
 final class KeyspaceImportCommand extends KeyspaceLoadCommand {
     @Parameters(

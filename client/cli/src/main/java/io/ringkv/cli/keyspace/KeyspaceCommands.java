@@ -261,7 +261,7 @@ public final class KeyspaceCommands {
                 "The keyspace must be absent or empty. Its keys keep their revisions, and watchers must list again.",
                 "Exit code 1 if a user, role, lease, fence or mirror has not returned as it was; the command lists them."
             },
-            footer = {"", "Example:", "  ringkv keyspace restore patroni --from /backups/monday --with-users"})
+            footer = {"", "Example:", "  ringkv keyspace restore patroni --from /backups/monday"})
     static final class RestoreOne extends KeyspaceLoadCommand {
         private static final int NAMED_MAX = 20;
         private static final long LUA_REVISION_LIMIT = 100_000_000_000_000L;

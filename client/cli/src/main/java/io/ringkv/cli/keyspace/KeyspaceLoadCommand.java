@@ -22,12 +22,19 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
                     "Replace the keyspace's users and roles by those of the source, and enable authentication if the source has it.")
     private boolean withUsers;
 
+    @Option(
+            names = "--without-users",
+            description = "Copy no users or roles, even if the keyspace is then open to everybody. By default they are"
+                    + " copied with their protection, unless the name has users of its own.")
+    private boolean withoutUsers;
+
     private @Nullable UserCopy users;
     private @Nullable RingKvClient client;
     private @Nullable KeyspaceCopy keyspace;
 
     @Override
     final void begin(RingKvClient client, KeyspaceCopy keyspace) {
+        refuseIf(withUsers && withoutUsers, "Give either --with-users or --without-users");
         this.client = client;
         this.keyspace = keyspace;
         users = new UserCopy(client, keyspace.calls(), this::warn);
@@ -41,9 +48,9 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
         return withUsers;
     }
 
-    /** See {@link UserCopy#missing}. */
+    /** See {@link UserCopy#missing}. Users that were left out on request are not missing. */
     final List<String> missingUsers(AccessRules saved, String source) {
-        return Objects.requireNonNull(users).missing(saved, source);
+        return withoutUsers ? List.of() : Objects.requireNonNull(users).missing(saved, source);
     }
 
     /**
@@ -57,7 +64,7 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
         KeyspaceRecord former =
                 Waits.result(Objects.requireNonNull(keyspace).calls().describe());
         keyspace.replaceOnly(former);
-        if (withUsers) {
+        if (withUsers || (!withoutUsers && copy.wasInterrupted(former, source))) {
             Runnable install = copy.prepare(source);
             endIfDeleted(former);
             if (!lives().mayHaveOtherOwner(former, sourceIds)) {
@@ -73,7 +80,13 @@ public abstract class KeyspaceLoadCommand extends KeyspaceCommand {
             };
         }
         lives().requireSameOwner(former, sourceIds);
-        copy.omit(source);
+        if (withoutUsers) {
+            copy.omit(source);
+        } else if (source.hasUsers()) {
+            Runnable install = copy.prepareUnlessOwn(source);
+            endIfDeleted(former);
+            return install;
+        }
         try {
             endIfDeleted(former);
         } catch (RingKvException e) {

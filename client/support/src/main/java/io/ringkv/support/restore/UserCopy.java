@@ -13,6 +13,7 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.function.Consumer;
@@ -22,7 +23,7 @@ import java.util.function.Supplier;
  * Carries users, roles and protection into a keyspace that is imported or restored. The methods block.
  *
  * <p>Invariant: a keyspace whose source checks rights opens only after no server would serve it without checking them,
- * or after a warning.
+ * or on request and after a warning.
  */
 public final class UserCopy {
     /** The users and roles that belong to the keys of a source. */
@@ -73,9 +74,72 @@ public final class UserCopy {
     public void omit(Source source) {
         if (source.hasUsers()) {
             warnings.accept(
-                    "Without --with-users, the users, roles and authentication of the source are not copied. Keyspace "
+                    "The users, roles and authentication of the source are not copied. Keyspace "
                             + keyspace
                             + " will be open to everybody, unless authentication is already enabled for it or for the cluster.");
+        }
+    }
+
+    /**
+     * Like {@link #prepare}, but users and roles that the name already has stay as they are.
+     *
+     * @throws RingKvException {@code SAFETY_REFUSED} if they would leave the keys of a protected source open
+     */
+    public Runnable prepareUnlessOwn(Source source) {
+        AccessRules present = present();
+        AccessRules own = KeyspaceRules.of(present, keyspace);
+        if (!hasUsersOrRoles(own)) {
+            return prepare(source);
+        }
+        if (!own.getEnabled() && usersOf(source).getEnabled()) {
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence(
+                            "The source is protected, but the name " + keyspace
+                                    + " has users or roles of its own and no protection, so the copy would be open to everybody")
+                    .advice(
+                            "Add --with-users to replace them by those of the source, or --without-users to accept that")
+                    .build();
+        }
+        return () -> {
+            warnings.accept("Keyspace " + keyspace + " keeps its own users and roles. With --with-users, it would get"
+                    + " those of the source.");
+            if (KeyspaceRules.isProtected(present, keyspace)) {
+                // They may stem from a run that has failed before this step.
+                enforceProtection();
+            }
+        };
+    }
+
+    /** Whether this is the record of an unfinished load that has already installed the users of the source. */
+    public boolean wasInterrupted(KeyspaceRecord present, Source source) {
+        if (present.getState() != KeyspaceRecord.State.LOADING || !source.hasUsers()) {
+            return false;
+        }
+        AccessRules own = KeyspaceRules.of(present(), keyspace);
+        return hasUsersOrRoles(own) && own.getUsersList().equals(usersOf(source).getUsersList());
+    }
+
+    private static boolean hasUsersOrRoles(AccessRules own) {
+        return own.getUsersCount() > 0 || own.getRolesCount() > 0;
+    }
+
+    private AccessRules present() {
+        return readOrAdvise("The users of keyspace " + keyspace + " cannot be read", () -> cluster.read(keyspace));
+    }
+
+    private static AccessRules usersOf(Source source) {
+        return readOrAdvise("The users of the source cannot be copied", source::users);
+    }
+
+    private static AccessRules readOrAdvise(String failure, Supplier<AccessRules> read) {
+        try {
+            return read.get();
+        } catch (RingKvException e) {
+            throw RingKvException.builder(e.code())
+                    .sentence(failure)
+                    .reason(String.valueOf(e.getMessage()))
+                    .advice("To copy the keys without users and protection, add --without-users")
+                    .build();
         }
     }
 
@@ -158,15 +222,11 @@ public final class UserCopy {
     /** Reads and checks the users, and changes nothing. Returns the step that installs them. */
     public Runnable prepare(Source source) {
         if (source.hasUsers()) {
-            return prepare(source::users);
+            return prepare(() -> usersOf(source));
         }
         // A source without users replaces those that a former keyspace has left, unless its protection needs them.
         AccessRules present = cluster.read(keyspace);
-        return KeyspaceRules.isProtected(present, keyspace)
-                        || !Source.of(KeyspaceRules.of(present, keyspace).toBuilder()
-                                        .clearEnabled()
-                                        .build())
-                                .hasUsers()
+        return KeyspaceRules.isProtected(present, keyspace) || !hasUsersOrRoles(KeyspaceRules.of(present, keyspace))
                 ? () -> {}
                 : prepareEvenIfEmpty(AccessRules.getDefaultInstance());
     }
@@ -184,8 +244,8 @@ public final class UserCopy {
         if (!hasRoot && (isProtected || (users.getEnabled() && !present.getEnabled()))) {
             throw lacksRoot(
                     isProtected
-                            ? "Leave out --with-users to keep its present users, or give a mirror --without-users"
-                            : "Run ringkv auth enable first");
+                            ? "Pass --without-users to keep its present users"
+                            : "Run ringkv auth enable first, or pass --without-users to accept an open copy");
         }
         return () -> {
             cluster.change(change().setInstallKeyspace(users.toBuilder().setEnabled(users.getEnabled() && hasRoot)));

@@ -121,8 +121,7 @@ final class AuthBuckets {
     private static String nameOf(byte[] key) throws IOException {
         ByteString name = ByteString.copyFrom(key);
         if (!name.isValidUtf8()) {
-            throw new BoltReader.InvalidFileException(
-                    "has a user or role whose name is not UTF-8; rename it in etcd, or leave out --with-users");
+            throw new BoltReader.InvalidFileException("has a user or role whose name is not UTF-8; rename it in etcd");
         }
         return name.toStringUtf8();
     }

@@ -98,7 +98,7 @@ public final class SnapshotSource implements KeyspaceCopy.Source, UserCopy.Sourc
         } catch (AccessChanges.Refused e) {
             throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
                     .sentence("The users and roles cannot be imported. " + e.getMessage())
-                    .advice("Change that in etcd, or leave out --with-users")
+                    .advice("Change that in etcd")
                     .build();
         } catch (IOException e) {
             throw refusal(path, e);

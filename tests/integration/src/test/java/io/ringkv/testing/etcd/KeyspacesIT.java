@@ -11,6 +11,8 @@ import com.ibm.etcd.api.KeyValue;
 import com.ibm.etcd.api.LeaseGrpc;
 import io.grpc.ClientInterceptors;
 import io.ringkv.cli.output.KeyspaceReport;
+import io.ringkv.client.KeyspaceSettings;
+import io.ringkv.client.Keyspaces;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.Progress;
@@ -109,11 +111,15 @@ final class KeyspacesIT {
             command(cluster, 0, "backup create " + backup);
             String restore = " --source default --from " + backup;
 
+            command(cluster, 0, "keyspace restore bare --without-users" + restore);
+            command(cluster, 0, "keyspace delete bare --yes");
+            Keyspaces.of(cluster.client())
+                    .create("bare", KeyspaceSettings.defaults().withRootPassword("own"))
+                    .join();
             assertThat(command(cluster, 1, "keyspace restore bare" + restore + " -o jsonl"))
-                    .contains(
-                            "\"missing\":[\"Keyspace bare was protected, and is now open to everybody.\",\"User bare/ann is missing.\"");
+                    .contains("\"missing\":[\"User bare/ann is missing.\"");
 
-            command(cluster, 0, "keyspace restore copy --with-users" + restore);
+            command(cluster, 0, "keyspace restore copy" + restore);
             signIn(copy, "bob");
             assertThatThrownBy(() -> copy.ask(LeaseGrpc.getLeaseRevokeMethod(), "ID: 1"))
                     .hasMessageContaining("permission denied");

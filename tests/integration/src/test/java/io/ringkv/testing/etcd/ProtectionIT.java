@@ -5,6 +5,9 @@ import static io.ringkv.testing.etcd.PortClient.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.ibm.etcd.api.RangeRequest;
+import io.ringkv.client.KeyspaceSettings;
+import io.ringkv.client.Keyspaces;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.User;
@@ -45,7 +48,7 @@ final class ProtectionIT {
     }
 
     @Test
-    void protectionTravelsWithTheDataOrTheCommandWarns() throws Exception {
+    void protectionTravelsWithTheDataUnlessTheAdminDeclines() throws Exception {
         Path snapshot = directory.resolve("in.db");
         try (EtcdProcess etcd = new EtcdProcess(directory.resolve("source"))) {
             Stream.of(
@@ -56,9 +59,20 @@ final class ProtectionIT {
                             "role add shop",
                             "role grant-permission shop read shop/ --prefix",
                             "user grant-role zoe shop",
+                            "user add all:pw",
+                            "role add all",
+                            "role grant-permission all read  --prefix",
+                            "user grant-role all all",
                             "auth enable",
                             "--user root:secret snapshot save " + snapshot)
                     .forEach(words -> etcdctl(directory, etcd.address, words));
+            assertThat(command(
+                            cluster,
+                            ErrorCode.UNAVAILABLE.exitCode().value(),
+                            "keyspace import unread --from-etcd " + etcd.address
+                                    + " --etcd-user all --etcd-password-file "
+                                    + Files.writeString(directory.resolve("all"), "pw")))
+                    .contains("The users of the source cannot be copied", "--without-users");
             assertCarries(
                     "import",
                     "live",
@@ -75,15 +89,36 @@ final class ProtectionIT {
 
     private void assertCarries(String verb, String keyspace, String source) {
         String bare = "keyspace " + verb + " bare-" + keyspace + " " + source;
-        assertThat(command(cluster, verb.equals("restore") ? 1 : 0, bare))
-                .contains("Warning: Without --with-users", "open to everybody");
-        command(cluster, 4, bare + " --with-users");
+        assertThat(command(cluster, 2, bare + " --with-users --without-users")).contains("Give either");
+        assertThat(command(cluster, 0, bare + " --without-users")).contains("are not copied", "open to everybody");
+        command(cluster, 4, bare);
         assertThat(command(cluster, 0, "user list"))
                 .as("after a refused command")
                 .doesNotContain("bare-");
 
-        command(cluster, 0, "keyspace " + verb + " " + keyspace + " " + source + " --with-users");
+        command(cluster, 0, "keyspace " + verb + " " + keyspace + " " + source);
         assertProtected(address("etcd-" + keyspace));
+        assertOwnUsersStayUnlessTheyLeaveItOpen(verb, "own-" + keyspace, source);
+    }
+
+    private void assertOwnUsersStayUnlessTheyLeaveItOpen(String verb, String keyspace, String source) {
+        String load = "keyspace " + verb + " " + keyspace + " " + source;
+        addUser(keyspace + "/own", User.newBuilder());
+        assertThat(command(cluster, ErrorCode.SAFETY_REFUSED.exitCode().value(), load))
+                .contains("--with-users", "--without-users");
+        assertThat(command(cluster, 0, "keyspace list")).doesNotContain(keyspace);
+
+        Keyspaces.of(cluster.client())
+                .create(keyspace, KeyspaceSettings.defaults().withRootPassword("own"))
+                .join();
+        assertThat(command(cluster, verb.equals("restore") ? 1 : 0, load)).contains("keeps its own users");
+        assertThat(command(cluster, 0, "user list"))
+                .contains(keyspace + "/root")
+                .doesNotContain(keyspace + "/zoe");
+
+        command(cluster, 0, "keyspace delete --yes --keep-users " + keyspace);
+        command(cluster, 0, load + " --with-users");
+        assertThat(command(cluster, 0, "user list")).contains(keyspace + "/zoe");
     }
 
     private void assertProtected(String address) {

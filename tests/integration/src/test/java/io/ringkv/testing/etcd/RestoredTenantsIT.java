@@ -11,7 +11,11 @@ import io.ringkv.client.backup.Backup;
 import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.client.backup.Users;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.nio.file.Path;
@@ -154,6 +158,19 @@ final class RestoredTenantsIT {
 
         assertThat(command(cluster, EXISTS, restore)).contains("may have another owner");
         assertThat(livesOf("broken").accepts(first)).isFalse();
+    }
+
+    @Test
+    void aRestoreThatWasInterruptedAfterItsUsersIsRepeated(@TempDir Path backup) {
+        createWithRoot("again");
+        run("backup create " + backup);
+        AccessRules users = KeyspaceRules.of(Backup.check(backup, Progress.NONE).users(), "again");
+        delete("again", "");
+        interruptRestore("again", backup);
+        new Users(cluster.client(), PortClient.WAIT)
+                .change(AccessChange.newBuilder().setName("again").setInstallKeyspace(users));
+
+        assertThat(run("keyspace restore again --from " + backup)).contains("restored and verified");
     }
 
     private void createWithRoot(String name) {

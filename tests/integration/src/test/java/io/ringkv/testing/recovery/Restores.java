@@ -151,9 +151,10 @@ final class Restores {
             return;
         }
         run.require(outcome.exitCode() <= 1, Guarantee.NO_FAILURE_WITHOUT_CAUSE, outcome.toString());
-        // The keyspace's own users, roles and grants return only with --with-users.
+        // The keyspace's own users, roles and grants return unless it has kept some.
+        boolean copiesUsers = withUsers || kept.values().stream().allMatch(Contents.OF_CLUSTER::equals);
         Predicate<Map.Entry<String, String>> isReplaced = entry -> !Contents.isAccess(entry.getKey())
-                || (withUsers && !entry.getValue().equals(Contents.OF_CLUSTER));
+                || (copiesUsers && !entry.getValue().equals(Contents.OF_CLUSTER));
         SortedMap<String, String> expected = new TreeMap<>(Maps.filterEntries(saved, isReplaced::test));
         expected.putAll(Maps.filterEntries(kept, entry -> !isReplaced.test(entry)));
         if (!name.equals(original)) {
