@@ -94,7 +94,9 @@ public enum Feature {
     KEYSPACE_LIVES(7),
 
     /** The changes of tenants' users have a share of the managers' history. */
-    TENANT_EVENTS(7);
+    TENANT_EVENTS(7),
+    /** A certificate without a keyspace id opens a keyspace by the history of its name, and not by its date. */
+    CONFIRMED_KEYSPACES(8);
 
     private final int level;
 

@@ -15,6 +15,7 @@ import io.ringkv.mirror.plan.Verdict;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.support.restore.CertificateNotice;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -55,7 +56,14 @@ final class KeyspacePromoteCommand extends MirroringCommand {
         refuseIf(isForced && aborts, "Give either --force or --abort");
         refuseIf(acceptsUsers && !aborts, "--accept-users needs --abort");
         Report report = isAll() ? promoteAll(client, console) : promoteOne(client, console);
-        return new PromotionReport(report, isAll()).print(console);
+        int exitCode = new PromotionReport(report, isAll()).print(console);
+        List<KeyspaceRecord> opened = report.outcomes().stream()
+                .map(Outcome::keyspace)
+                .filter(keyspace ->
+                        keyspace.hasFormerMirror() && !keyspace.hasMirror() && !KeyspaceMirrors.isFenced(keyspace))
+                .toList();
+        CertificateNotice.of(client, opened, timeout()).ifPresent(text -> console.warn("Warning: " + text));
+        return exitCode;
     }
 
     private Switchover switchover(RingKvClient client, Console console, Shards... clusters) {

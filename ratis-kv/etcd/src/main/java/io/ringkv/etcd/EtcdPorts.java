@@ -12,6 +12,7 @@ import io.ringkv.auth.MemberClient;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
@@ -247,7 +248,12 @@ public final class EtcdPorts implements AutoCloseable {
                     () -> client.get().admin(),
                     outcomes,
                     counts,
-                    gateway.owner().health()::isServing);
+                    gateway.owner().health()::isServing,
+                    () -> gateway.owner()
+                            .maps()
+                            .current()
+                            .map(ShardMap::activeLevel)
+                            .orElse(FeatureLevel.HIGHEST));
         }
 
         /** Its calls appear in none of the port's metrics. */

@@ -3,6 +3,7 @@ package io.ringkv.mirror;
 import io.ringkv.etcd.snapshot.LastDeletions;
 import io.ringkv.mirror.plan.Head;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ConfirmedKeyspace;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAlarm;
@@ -71,6 +72,11 @@ public interface MirrorSource {
     /** The earlier keyspaces of its name, whose certificates it may refuse, as of the last call of {@link #users}. */
     default List<DeletedKeyspace> earlierLives() {
         return List.of();
+    }
+
+    /** The confirmation of its name, as of the last call of {@link #users}; without fields if there is none. */
+    default ConfirmedKeyspace confirmation() {
+        return ConfirmedKeyspace.getDefaultInstance();
     }
 
     /** The alarms that are stored. */

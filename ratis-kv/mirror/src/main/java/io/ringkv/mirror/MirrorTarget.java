@@ -4,6 +4,7 @@ import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
 import io.ringkv.client.keyspace.KeyspaceCalls;
+import io.ringkv.common.Feature;
 import io.ringkv.mirror.cluster.ClusterUsers;
 import io.ringkv.mirror.plan.Head;
 import io.ringkv.mirror.plan.Sides;
@@ -46,6 +47,11 @@ public final class MirrorTarget {
     /** The deleted keyspaces of the name, the latest last. */
     List<DeletedKeyspace> earlierLives() {
         return KeyspaceRules.deleted(Waits.result(users.read(name())), name());
+    }
+
+    /** Whether the cluster's feature level has confirmations. */
+    boolean takesConfirmation() {
+        return Feature.CONFIRMED_KEYSPACES.isActive(shards.map().activeLevel());
     }
 
     /** Returns the record once no copy is being installed. */

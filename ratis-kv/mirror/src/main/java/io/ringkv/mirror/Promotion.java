@@ -179,8 +179,26 @@ final class Promotion {
         if (checksRights) {
             followUsers();
         }
+        confirmSuccessor(head);
         replay.skipApplied();
         drain(true);
+    }
+
+    /**
+     * It runs before the fence, so the writers do not wait for it. A failure leaves the mirror closed to certificates
+     * without an id, and does not stop the switch.
+     */
+    private void confirmSuccessor(Head head) {
+        try {
+            users.confirmSuccessor(keyspace, head);
+        } catch (RingKvException e) {
+            if (e.code() == ErrorCode.CLIENT_CLOSED) {
+                throw e;
+            }
+            options.warnings()
+                    .accept("The managers could not be told that keyspace " + name() + " keeps its owner. "
+                            + e.getMessage());
+        }
     }
 
     /** Leaves little to do while the writers wait. */

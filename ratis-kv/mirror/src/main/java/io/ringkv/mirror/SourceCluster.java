@@ -17,6 +17,7 @@ import io.ringkv.mirror.cluster.KeyspaceListing;
 import io.ringkv.mirror.cluster.RecentUsers;
 import io.ringkv.mirror.plan.Head;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ConfirmedKeyspace;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;
@@ -155,6 +156,7 @@ public final class SourceCluster {
         private OptionalLong usersVersion = OptionalLong.empty();
 
         private List<DeletedKeyspace> earlierLives = List.of();
+        private ConfirmedKeyspace confirmation = ConfirmedKeyspace.getDefaultInstance();
         private RevisionBatch batch = new RevisionBatch(0);
         private ChangeCursor cursor = ChangeCursor.after(0);
 
@@ -300,12 +302,18 @@ public final class SourceCluster {
                 return exact;
             });
             earlierLives = KeyspaceRules.deleted(rules, calls.name());
+            confirmation = KeyspaceRules.confirmed(rules, calls.name());
             return KeyspaceRules.of(rules, calls.name());
         }
 
         @Override
         public List<DeletedKeyspace> earlierLives() {
             return earlierLives;
+        }
+
+        @Override
+        public ConfirmedKeyspace confirmation() {
+            return confirmation;
         }
 
         @Override

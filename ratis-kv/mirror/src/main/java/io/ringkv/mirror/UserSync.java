@@ -11,11 +11,14 @@ import io.ringkv.mirror.plan.Head;
 import io.ringkv.mirror.plan.NameHistory;
 import io.ringkv.mirror.plan.Sides;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ConfirmedKeyspace;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.MirrorStep;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
+import io.ringkv.rpc.support.UnboundCertificates;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongFunction;
@@ -227,6 +230,37 @@ final class UserSync {
         };
         if (!lives.isEmpty()) {
             prepareLives(List.of(), lives, check).run();
+        }
+    }
+
+    /**
+     * Lets certificates without an id open the mirror once a switch has promoted it, if they open its source. That
+     * takes effect with the promotion, and never if the mirror is opened by force.
+     *
+     * @param verified the source, whose users were read last
+     */
+    void confirmSuccessor(KeyspaceRecord mirror, Head verified) {
+        if (!target.takesConfirmation() || !verified.source().getName().equals(target.name())) {
+            return;
+        }
+        // The fence of an interrupted attempt has no successor that could have given the name away.
+        KeyspaceRecord original = verified.keyspace().toBuilder()
+                .clearAlarms()
+                .addAllAlarms(verified.alarms().stream()
+                        .filter(alarm -> KeyspaceMirrors.tagOf(alarm)
+                                != mirror.getMirror().getTag())
+                        .toList())
+                .build();
+        ConfirmedKeyspace wanted = UnboundCertificates.open(source.earlierLives(), source.confirmation(), original)
+                ? UnboundCertificates.confirmationOf(mirror).toBuilder()
+                        .setAfterSwitch(true)
+                        .build()
+                : ConfirmedKeyspace.getDefaultInstance();
+        ConfirmedKeyspace present =
+                KeyspaceRules.confirmed(Waits.result(target.users.read(target.name())), target.name());
+        boolean isAdmins = present.equals(UnboundCertificates.confirmationOf(mirror));
+        if (!isAdmins && !present.equals(wanted)) {
+            target.users.confirm(target.name(), wanted);
         }
     }
 

@@ -17,6 +17,7 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.mirror.cluster.ClusterUsers;
 import io.ringkv.mirror.cluster.Workers;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ConfirmedKeyspace;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
@@ -214,6 +215,12 @@ final class SimulatedProcess implements Workers {
         @Override
         public Runnable prepareSuccession(String keyspace, AccessRules users, List<Long> ids, long ticket) {
             return prepare(keyspace, users, true, ticket);
+        }
+
+        /** Like every change of a keyspace's rules, it ends the ticket. */
+        @Override
+        public void confirm(String keyspace, ConfirmedKeyspace confirmation) {
+            setTicket(keyspace, 0);
         }
 
         /** The simulated tenants have no certificates. */

@@ -6,6 +6,9 @@ import io.ringkv.cli.status.view.ClusterView;
 import io.ringkv.cli.status.view.FeatureLevels;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.KeyspaceCopy;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.ChangeReply;
@@ -14,6 +17,9 @@ import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.PlanQuestion;
 import io.ringkv.rpc.UpgradeCluster;
+import io.ringkv.rpc.support.UnboundCertificates;
+import io.ringkv.support.restore.CertificateNotice;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 
 /** Implements {@code ringkv cluster upgrade}. */
@@ -44,9 +50,24 @@ public final class ClusterUpgradeCommand extends LongChangeCommand {
 
     @Override
     protected int run(RingKvClient client, Console console) throws Exception {
-        refuseOlderLeader(
-                new ClusterView(client.blocking().status(ReadOptions.defaults().withTimeout(acceptanceTimeout()))));
+        ClusterStatus status = client.blocking().status(ReadOptions.defaults().withTimeout(acceptanceTimeout()));
+        refuseOlderLeader(new ClusterView(status));
+        if (status.getActiveLevel() == Feature.CONFIRMED_KEYSPACES.level() - 1) {
+            refusedCertificates(client).ifPresent(text -> console.warn("Warning: " + text));
+        }
         return super.run(client, console);
+    }
+
+    private Optional<String> refusedCertificates(RingKvClient client) {
+        try {
+            Shards shards = Shards.of(client);
+            return UnboundCertificates.notice(
+                            shards.users(acceptanceTimeout()), KeyspaceCopy.list(shards, acceptanceTimeout()))
+                    .map(notice -> "This applies from the upgrade on. " + notice
+                            + " The first way also works before the upgrade, and so interrupts no client.");
+        } catch (RingKvException e) {
+            return Optional.of(CertificateNotice.unchecked(e));
+        }
     }
 
     /** A leader knows only the levels of its own release, so an older one would report that there is nothing to do. */

@@ -13,6 +13,7 @@ import io.ringkv.client.backup.KeyspaceCopy;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.client.keyspace.KeyspaceLives;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
@@ -108,6 +109,7 @@ public abstract class KeyspaceCommand extends ClientCommand {
     }
 
     private @Nullable KeyspaceLives lives;
+    private @Nullable Shards shards;
     private Consumer<String> warnings = text -> {};
 
     protected abstract String name();
@@ -121,6 +123,12 @@ public abstract class KeyspaceCommand extends ClientCommand {
     /** The managers' record of the name. Valid in {@link #execute}. */
     final KeyspaceLives lives() {
         return Objects.requireNonNull(lives);
+    }
+
+    /** Whether the cluster's feature level has confirmations. Valid in {@link #execute}. */
+    final boolean confirmsKeyspaces() {
+        return Feature.CONFIRMED_KEYSPACES.isActive(
+                Objects.requireNonNull(shards).map().activeLevel());
     }
 
     /** Prints a warning. Valid in {@link #execute}. */
@@ -145,7 +153,8 @@ public abstract class KeyspaceCommand extends ClientCommand {
     protected final int run(RingKvClient client, Console console) throws Exception {
         KeyspaceRecord keyspace;
         try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
-            KeyspaceCalls calls = Shards.of(client).keyspace(name(), timeout());
+            shards = Shards.of(client);
+            KeyspaceCalls calls = shards.keyspace(name(), timeout());
             // Checks the connection and the user's rights before a command reads a large backup or asks for a password.
             calls.describe().get();
             lives = new KeyspaceLives(client.admin(), calls);

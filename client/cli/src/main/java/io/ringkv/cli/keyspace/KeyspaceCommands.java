@@ -19,6 +19,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.ListText;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ConfirmedKeyspace;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceEnd;
@@ -28,6 +29,8 @@ import io.ringkv.rpc.support.ClockRevisions;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.SavedKeyspaces;
+import io.ringkv.rpc.support.UnboundCertificates;
+import io.ringkv.support.restore.CertificateNotice;
 import io.ringkv.support.restore.UserCopy;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -220,8 +223,8 @@ public final class KeyspaceCommands {
     @Command(
             name = "accept-certificates",
             description = {
-                "Accept the client certificates that were issued before a keyspace of this name was deleted.",
-                "They then also let in the former owner, if the keyspace has a user of the same name."
+                "Let client certificates without a keyspace id open a keyspace that is a copy, or whose name was used before.",
+                "They then also let in any other owner of the name, if the keyspace has a user of the same name."
             },
             footer = {
                 "",
@@ -243,13 +246,21 @@ public final class KeyspaceCommands {
 
         @Override
         protected String done() {
-            return "told to " + (off ? "refuse" : "accept") + " earlier certificates";
+            return "told to " + (off ? "refuse" : "accept") + " certificates without its id";
         }
 
         @Override
         protected KeyspaceRecord execute(KeyspaceCopy keyspace) throws Exception {
             KeyspaceRecord found = keyspace.existing();
             lives().acceptCertificates(!off);
+            if (confirmsKeyspaces() && (off || UnboundCertificates.isCopy(found))) {
+                lives().confirm(
+                                off
+                                        ? ConfirmedKeyspace.getDefaultInstance()
+                                        : UnboundCertificates.confirmationOf(found));
+            } else if (!off && UnboundCertificates.isCopy(found)) {
+                warn("The keyspace is a copy, so run this command again after ringkv cluster upgrade.");
+            }
             return found;
         }
     }
@@ -327,6 +338,21 @@ public final class KeyspaceCommands {
             }
         }
 
+        /** Without a manager the restore goes ahead, and its keyspace refuses certificates without an id. */
+        private void confirm(KeyspaceRecord former, Backup backup, Manifest.Keyspace file) {
+            if (!confirmsKeyspaces()
+                    || !backup.manifest()
+                            .cluster()
+                            .equals(Shards.of(client()).map().cluster())) {
+                return;
+            }
+            try {
+                lives().confirmRestored(former, file.saved().getLineage());
+            } catch (RingKvException e) {
+                warnings.add("The managers could not be told that the keyspace has kept its owner. " + e.getMessage());
+            }
+        }
+
         /** The keys are back without a manager, so its absence is reported and does not fail the restore. */
         private void resume(Backup backup, List<Long> ids) {
             try {
@@ -338,8 +364,8 @@ public final class KeyspaceCommands {
                     lives().resume(ids, backup.users());
                 } else if (lives().refusesCertificates()) {
                     warnings.add("The backup does not record which former keyspace " + name + " it holds, so their"
-                            + " certificates stay refused. Issue new ones, or let those of all former owners in with"
-                            + " ringkv keyspace accept-certificates " + name + ".");
+                            + " certificates stay refused. To let its clients in, " + UnboundCertificates.remedy(name)
+                            + ".");
                 }
             } catch (RingKvException e) {
                 warnings.add(
@@ -400,12 +426,22 @@ public final class KeyspaceCommands {
                 if (wanted.equals(name) && !replacesUsers() && !isSameOwner) {
                     refuseUsersOfLaterOwner(keyspace, ids, created);
                 }
-                KeyspaceRecord restored =
-                        keyspace.restore(backup, file, Shards.of(client()).map(), 0, installUsers, missing::add);
+                KeyspaceRecord former = keyspace.calls().describe().get();
+                KeyspaceRecord restored = keyspace.restore(
+                        backup,
+                        file,
+                        Shards.of(client()).map(),
+                        0,
+                        () -> {
+                            installUsers.run();
+                            confirm(former, backup, file);
+                        },
+                        missing::add);
                 if (wanted.equals(name)) {
                     resume(backup, ids);
                 }
                 missing.addAll(missingUsers(backup.users(), wanted));
+                CertificateNotice.of(client(), List.of(restored), timeout()).ifPresent(warnings::add);
                 if (restored.hasMirror()) {
                     SavedKeyspaces.adviceOnMirrors(List.of(name)).ifPresent(warnings::add);
                 }

@@ -11,6 +11,7 @@ import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceLimits;
+import io.ringkv.rpc.KeyspaceLineage;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.KeyspaceRecord.State;
 import io.ringkv.rpc.Reply;
@@ -253,6 +254,14 @@ public final class KeyspaceCopy {
                         now.toEpochMilli())
                 .setLimits(file.limits())
                 .build();
+        if (!saved.hasLineage() && file.name().equals(calls.name())) {
+            // A backup from below feature level 7 has no id. An origin that no other keyspace has still marks the copy.
+            create = create.toBuilder()
+                    .addOrigins(KeyspaceLineage.Origin.newBuilder()
+                            .setId(ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE))
+                            .setRevision(file.revision()))
+                    .build();
+        }
         SavedKeyspaces.missing(saved, file.name(), cluster, calls.name()).forEach(missing);
         if (!backup.knowsAllLeases() && (create.hasMirror() || create.getAlarmsCount() > 0)) {
             missing.accept("The revision is after the last point of keyspace " + file.name() + ", which then "

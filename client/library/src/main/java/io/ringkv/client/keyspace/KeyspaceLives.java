@@ -10,6 +10,7 @@ import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.ConfirmedKeyspace;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
@@ -22,6 +23,7 @@ import io.ringkv.rpc.Role;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Lineages;
+import io.ringkv.rpc.support.UnboundCertificates;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashSet;
@@ -322,6 +324,43 @@ public final class KeyspaceLives {
     /** Accepts or refuses the certificates of all deleted keyspaces of the name. */
     public void acceptCertificates(boolean accepts) {
         change(AccessChange.newBuilder().setAcceptCertificates(accepts));
+    }
+
+    /** Replaces the confirmation of the name; one without fields removes it. Needs feature level 8. */
+    public void confirm(ConfirmedKeyspace confirmation) {
+        change(AccessChange.newBuilder().setConfirmKeyspace(confirmation));
+    }
+
+    /**
+     * Confirms a restored keyspace if this cluster knows that its name has had no owner elsewhere. Needs feature level
+     * 8.
+     *
+     * @param former the record whose place it has taken
+     * @param saved the lineage in a backup that this cluster has made
+     */
+    public void confirmRestored(KeyspaceRecord former, KeyspaceLineage saved) {
+        KeyspaceRecord restored = Futures.await(keyspace.describe());
+        if (UnboundCertificates.isCopy(restored)
+                && !restored.hasMirror()
+                && !KeyspaceMirrors.isFenced(restored)
+                && hasStayedHere(rules(), former, saved)) {
+            confirm(UnboundCertificates.confirmationOf(restored));
+        }
+    }
+
+    /**
+     * A deleted keyspace leaves its record and its confirmation, which are later than the backup and so decide. If an
+     * unrelated keyspace has come between, only an original that was never fenced counts.
+     */
+    private static boolean hasStayedHere(AccessRules rules, KeyspaceRecord former, KeyspaceLineage saved) {
+        String name = former.getName();
+        if (!Collections.disjoint(idsOf(former), idsOf(saved))) {
+            return UnboundCertificates.hasNoOwnerElsewhere(KeyspaceRules.confirmed(rules, name), former);
+        }
+        return saved.hasEpoch()
+                && saved.getOriginsCount() == 0
+                && !UnboundCertificates.isCopy(former)
+                && KeyspaceRules.deleted(rules, name).stream().noneMatch(DeletedKeyspace::getWasMirror);
     }
 
     /** The deleted keyspaces of the name, the latest last. */

@@ -144,9 +144,9 @@ public final class KeyspaceMirrors {
     }
 
     /**
-     * The time up to which the name of a keyspace is known to have been its owner's. A mirror and a fenced keyspace
-     * have their original in another cluster, where the name may have changed hands since. For any other keyspace, it
-     * is {@code Long.MAX_VALUE}. A fence from below feature level 7 has no date, so it is 0.
+     * For feature level 7: the time up to which the name of a keyspace is known to have been its owner's. A mirror and
+     * a fenced keyspace have their original in another cluster, where the name may have changed hands since. For any
+     * other keyspace, it is {@code Long.MAX_VALUE}. A fence from below feature level 7 has no date, so it is 0.
      */
     public static long ownedUntilMillis(KeyspaceRecord keyspace) {
         long fenced = keyspace.getFencedWallMillis();

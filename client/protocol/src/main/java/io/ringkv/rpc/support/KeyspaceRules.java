@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.common.text.ListText;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeTicket;
+import io.ringkv.rpc.ConfirmedKeyspace;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
@@ -25,6 +26,9 @@ import java.util.stream.Collectors;
 public final class KeyspaceRules {
     /** The user that a protected keyspace must have, and the role that manages the keyspace. */
     public static final String ROOT = "root";
+
+    /** The built-in role that has every right. */
+    public static final String ADMIN = "admin";
 
     /** How to end an exposure, in which a protected keyspace needs no user on the other ports. */
     public static final String EXPOSURE_ADVICE =
@@ -150,6 +154,14 @@ public final class KeyspaceRules {
                 .toList();
     }
 
+    /** The confirmation of a name; without fields if it has none. */
+    public static ConfirmedKeyspace confirmed(AccessRules cluster, String keyspace) {
+        return cluster.getConfirmedKeyspacesList().stream()
+                .filter(confirmed -> confirmed.getName().equals(keyspace))
+                .findFirst()
+                .orElse(ConfirmedKeyspace.getDefaultInstance());
+    }
+
     /** The id of a keyspace's {@link ChangeTicket}, or 0 if it has none. */
     public static long ticketOf(AccessRules cluster, String keyspace) {
         return cluster.getTicketsList().stream()
@@ -165,7 +177,8 @@ public final class KeyspaceRules {
     }
 
     /**
-     * Whether a certificate of this time leads into the present keyspace.
+     * Whether these lives leave a certificate of this time to the present keyspace. Up to feature level 7, that admits
+     * it.
      *
      * @param lives the deleted keyspaces of its name, the latest last
      */
@@ -205,8 +218,8 @@ public final class KeyspaceRules {
     }
 
     /**
-     * Divides users, roles, protections, deletions and tickets by their keyspace. Those of the cluster have the empty
-     * name. The parts have no other field.
+     * Divides users, roles, protections, deletions, tickets and confirmations by their keyspace. Those of the cluster
+     * have the empty name. The parts have no other field.
      */
     public static SortedMap<String, AccessRules> parts(AccessRules rules) {
         Map<String, AccessRules.Builder> builders = new TreeMap<>();
@@ -222,6 +235,8 @@ public final class KeyspaceRules {
                 .forEach(life -> part.apply(life.getName()).addDeletedKeyspaces(life));
         rules.getTicketsList()
                 .forEach(ticket -> part.apply(ticket.getKeyspace()).addTickets(ticket));
+        rules.getConfirmedKeyspacesList()
+                .forEach(confirmed -> part.apply(confirmed.getName()).addConfirmedKeyspaces(confirmed));
         SortedMap<String, AccessRules> parts = new TreeMap<>();
         builders.forEach((name, builder) -> parts.put(name, builder.build()));
         return parts;
@@ -241,6 +256,9 @@ public final class KeyspaceRules {
                 .addAllDeletedKeyspaces(sorted(parts, AccessRules::getDeletedKeyspacesList, DeletedKeyspace::getName))
                 .clearTickets()
                 .addAllTickets(sorted(parts, AccessRules::getTicketsList, ChangeTicket::getKeyspace))
+                .clearConfirmedKeyspaces()
+                .addAllConfirmedKeyspaces(
+                        sorted(parts, AccessRules::getConfirmedKeyspacesList, ConfirmedKeyspace::getName))
                 .build();
     }
 

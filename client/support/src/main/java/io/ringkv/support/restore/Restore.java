@@ -16,6 +16,7 @@ import io.ringkv.client.backup.RangeScan;
 import io.ringkv.client.backup.RecordDigest;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.backup.Waits;
+import io.ringkv.common.Feature;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -32,10 +33,9 @@ import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.StagedRecords;
-import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.SavedKeyspaces;
+import io.ringkv.rpc.support.UnboundCertificates;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -117,6 +117,9 @@ public final class Restore {
         if (!closed.contains(false)) {
             loadAndVerify();
         }
+        if (closed.contains(true) && Feature.CONFIRMED_KEYSPACES.isActive(map.activeLevel())) {
+            noteRefusedCertificates();
+        }
         EndRestoreOp open = EndRestoreOp.newBuilder()
                 .setShardTimeMillis(OPENING_TIME_MILLIS)
                 .build();
@@ -124,6 +127,14 @@ public final class Restore {
                 map.shards(),
                 shard -> Waits.result(shards.call(shard.id(), OPERATION_TYPE_END_RESTORE, open, timeout)));
         return closed.contains(true);
+    }
+
+    private void noteRefusedCertificates() {
+        List<KeyspaceRecord> restored = Waits.inParallel(
+                backup.manifest().keyspaces(),
+                file -> Waits.result(shards.keyspace(file.name(), timeout).describe()));
+        // The confirmations in the backup name other ids.
+        UnboundCertificates.notice(backup.users(), restored).ifPresent(progress::note);
     }
 
     /**
@@ -163,12 +174,7 @@ public final class Restore {
                         .map(Manifest.Keyspace::name)
                         .toList())
                 .ifPresent(progress::note);
-        backup.users().getDeletedKeyspacesList().stream()
-                .filter(KeyspaceRules::hasRemainingCopy)
-                .forEach(life -> progress.note("The name " + life.getName() + " has been used again since. Its keyspace"
-                        + " refuses the certificates that were issued after "
-                        + Instant.ofEpochMilli(life.getWallMillis())
-                        + ", unless they have its id; see ringkv tls issue --keyspace-id."));
+
         if (!manifest.usersChecksum().isEmpty()) {
             restoreUsers(backup.users());
         }

@@ -3,12 +3,15 @@ package io.ringkv.etcd.call;
 import io.grpc.Status;
 import io.ringkv.auth.rules.Claim;
 import io.ringkv.client.keyspace.KeyspaceLives;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.etcd.keyspace.KeyspaceReads;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.support.KeyspaceMirrors;
+import io.ringkv.rpc.support.UnboundCertificates;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * port's event loop.
  *
  * <p>Invariant: no request of the call is handled unless the certificate names the id of the keyspace or of one that it
- * continues, or carries only a name and was issued while the name is known to have been the owner's.
+ * continues, or carries only a name and {@link UnboundCertificates} admits it. At feature level 7, the latter must have
+ * been issued while the name is known to have been the owner's.
  */
 final class CertificateCheck {
     private final KeyspaceAccess access;
@@ -44,8 +48,11 @@ final class CertificateCheck {
             return null;
         }
         EtcdConnection client = access.client();
-        CertificateScope scope =
-                new CertificateScope(access.keyspace(), client.policy().deleted(access.keyspace()));
+        CertificateScope scope = new CertificateScope(
+                access.keyspace(),
+                client.policy().deleted(access.keyspace()),
+                client.policy().confirmed(access.keyspace()),
+                client.datesCertificates());
         boolean isNeeded = !scope.equals(client.checkedScope())
                 && (!client.peer().keyspaceIds().isEmpty()
                         || client.policy().isTenantOf(claim.user(), access.keyspace()));
@@ -91,11 +98,23 @@ final class CertificateCheck {
             if (acceptedIds(keyspace).noneMatch(peer.keyspaceIds()::contains)) {
                 throw access.refusedCertificate("is bound to the id of another keyspace than " + scope.keyspace());
             }
+        } else if (!scope.isDated()) {
+            requireOpen(keyspace);
         } else if (peer.issuedMillis() > KeyspaceMirrors.ownedUntilMillis(keyspace)) {
             throw refusalOfLater(keyspace);
         }
         if (keyspace.getState() == KeyspaceRecord.State.OPEN) {
             access.client().noteChecked(scope);
+        }
+    }
+
+    private void requireOpen(KeyspaceRecord keyspace) {
+        if (keyspace.getState() == KeyspaceRecord.State.DELETED) {
+            // A stream that passed now would reach the copy that a restore creates later.
+            throw new RingKvException(
+                    ErrorCode.KEYSPACE_NOT_FOUND, "The keyspace " + scope.keyspace() + " does not exist");
+        } else if (!UnboundCertificates.open(scope.deleted().lives(), scope.confirmed(), keyspace)) {
+            throw access.refusedUnbound();
         }
     }
 

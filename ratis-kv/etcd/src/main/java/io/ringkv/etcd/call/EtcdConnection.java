@@ -11,6 +11,7 @@ import io.ringkv.auth.rules.KeyspaceNames;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.SignedToken;
 import io.ringkv.client.ClusterAdmin;
+import io.ringkv.common.Feature;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.etcd.keyspace.AdmissionQueue.Ticket;
@@ -31,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -58,7 +60,8 @@ public final class EtcdConnection {
             Supplier<ClusterAdmin> managers,
             BiConsumer<Method, Status> outcomes,
             KeyspaceMetrics.Registry metrics,
-            BooleanSupplier isServing) {}
+            BooleanSupplier isServing,
+            IntSupplier activeLevel) {}
 
     /**
      * One port.
@@ -111,6 +114,11 @@ public final class EtcdConnection {
 
     public Policy policy() {
         return server.access.policy();
+    }
+
+    /** Whether a certificate without a keyspace id is judged by its date, as the servers of release 0.7 judge it. */
+    boolean datesCertificates() {
+        return !Feature.CONFIRMED_KEYSPACES.isActive(server.activeLevel.getAsInt());
     }
 
     /**

@@ -15,6 +15,7 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.common.wire.Span;
 import io.ringkv.memory.FairPool;
 import io.ringkv.rpc.KeySpan;
+import io.ringkv.rpc.support.UnboundCertificates;
 import java.util.Objects;
 import java.util.OptionalLong;
 
@@ -30,6 +31,9 @@ public final class KeyspaceAccess {
     private final boolean hasToken;
     private final String namedKeyspace;
     private final long deletedMillis;
+
+    /** Whether the call has seen a confirmation of the keyspace, on which its admission may rest. */
+    private boolean wasConfirmed;
 
     /**
      * @param action names the method in the audit log
@@ -123,11 +127,32 @@ public final class KeyspaceAccess {
             throw refusedCertificate(
                     "names a user of the keyspace " + namedKeyspace + ", and that user or keyspace does not exist");
         }
-        // A certificate with an id needs no date; CertificateCheck compares the id.
-        if (client.peer().keyspaceIds().isEmpty()
-                && client.policy()
-                        .isOfDeletedKeyspace(
-                                caller.claim().user(), client.peer().issuedMillis(), keyspace)) {
+        // CertificateCheck compares the id of a certificate that has one.
+        if (!client.peer().keyspaceIds().isEmpty()) {
+            return;
+        }
+        if (client.datesCertificates()) {
+            requireDateOfOwner();
+        } else if (client.policy().isTenantOf(caller.claim().user(), keyspace)) {
+            // CertificateCheck admits a call once. This ends it when the rules no longer would.
+            boolean isConfirmed = client.policy().confirmed(keyspace).getId() != 0;
+            if ((wasConfirmed && !isConfirmed)
+                    || !UnboundCertificates.hasOneOwnerHere(
+                            client.policy().deleted(keyspace).lives())) {
+                throw refusedUnbound();
+            }
+            wasConfirmed = isConfirmed;
+        }
+    }
+
+    StatusRuntimeException refusedUnbound() {
+        return refusedCertificate("has no keyspace id, and the name " + keyspace + " may have had another owner; "
+                + UnboundCertificates.remedy(keyspace));
+    }
+
+    private void requireDateOfOwner() {
+        if (client.policy()
+                .isOfDeletedKeyspace(caller.claim().user(), client.peer().issuedMillis(), keyspace)) {
             throw refusedCertificate(
                     client.policy()
                                     .deleted(keyspace)

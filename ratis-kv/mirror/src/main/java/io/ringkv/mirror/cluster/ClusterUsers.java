@@ -2,8 +2,10 @@ package io.ringkv.mirror.cluster;
 
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ConfirmedKeyspace;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.Question;
 import io.ringkv.support.restore.UserCopy;
@@ -37,6 +39,9 @@ public interface ClusterUsers {
     /** Makes a keyspace accept the certificates that its source accepts; see {@link UserCopy#resume}. Blocks. */
     void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier, long ticket);
 
+    /** Replaces the confirmation of a keyspace; one without fields removes it. Blocks. */
+    void confirm(String keyspace, ConfirmedKeyspace confirmation);
+
     static ClusterUsers of(RingKvClient client, Duration timeout, Consumer<String> warnings) {
         return new ClusterUsers() {
             @Override
@@ -69,6 +74,11 @@ public interface ClusterUsers {
             @Override
             public void resume(String keyspace, List<Long> ids, List<DeletedKeyspace> earlier, long ticket) {
                 copyOf(keyspace, ticket).resume(ids, earlier);
+            }
+
+            @Override
+            public void confirm(String keyspace, ConfirmedKeyspace confirmation) {
+                new KeyspaceLives(client.admin(), Shards.of(client).keyspace(keyspace, timeout)).confirm(confirmation);
             }
 
             private UserCopy copyOf(String keyspace, long ticket) {

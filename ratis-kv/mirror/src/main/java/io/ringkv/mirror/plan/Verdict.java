@@ -209,9 +209,7 @@ public record Verdict(
             return failed(State.UNKNOWN, target, describeClosed(target));
         }
         String text = describeOpen(target)
-                + deleted.map(sentence -> sentence + " Certificates that were issued since are refused; see ringkv"
-                                + " keyspace accept-certificates.")
-                        .orElse(" This command has not fenced its source, " + source + ": keep it stopped.");
+                + deleted.orElse(" This command has not fenced its source, " + source + ": keep it stopped.");
         return failure != null && failure.code() == ErrorCode.READ_ONLY
                 ? failed(State.FORCED, target, "It refuses puts until the disk has room. " + text)
                 : new Outcome(name, State.FORCED, target, text, ErrorCode.OK);

@@ -12,6 +12,7 @@ import io.ringkv.common.wire.KeyspaceMessages;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessDelta;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ConfirmedKeyspace;
 import io.ringkv.rpc.DeletedKeyspace;
 import io.ringkv.rpc.KeyspaceContinuation;
 import io.ringkv.rpc.KeyspaceEnd;
@@ -58,6 +59,7 @@ public final class AccessChanges {
     private final Multimap<Integer, String> addedByTag = ArrayListMultimap.create();
     private final Set<String> protectedKeyspaces = new TreeSet<>();
     private final SortedMap<String, DeletedLives> deleted = new TreeMap<>();
+    private final SortedMap<String, ConfirmedKeyspace> confirmed = new TreeMap<>();
     private final Policy before;
     private final int level;
     private final Set<String> touched;
@@ -89,6 +91,7 @@ public final class AccessChanges {
         rules.getUsersList().forEach(user -> users.put(user.getName(), user));
         rules.getRolesList().forEach(role -> roles.put(role.getName(), role));
         addDeleted(rules);
+        rules.getConfirmedKeyspacesList().forEach(keyspace -> confirmed.put(keyspace.getName(), keyspace));
     }
 
     /** Like {@link #apply(Policy, AccessChange, int)}, by the limits of this release. */
@@ -135,6 +138,8 @@ public final class AccessChanges {
                         .toList())
                 .clearTickets()
                 .addAllTickets(ChangeTickets.after(change))
+                .clearConfirmedKeyspaces()
+                .addAllConfirmedKeyspaces(changes.confirmed.values())
                 .build();
         if (after.getEnabled() && !hasAdmin(after)) {
             throw new Refused(
@@ -243,6 +248,7 @@ public final class AccessChanges {
             case END_KEYSPACE -> endKeyspace(name, change.getEndKeyspace());
             case CONTINUE_KEYSPACE -> continueKeyspace(name, change.getContinueKeyspace());
             case ACCEPT_CERTIFICATES -> deleted.put(name, livesOf(name).allAccepted(change.getAcceptCertificates()));
+            case CONFIRM_KEYSPACE -> confirm(name, change.getConfirmKeyspace());
             case SET_TICKET -> requireKeyspace(name);
             case INSTALL_KEYSPACE -> installKeyspace(name, change.getInstallKeyspace());
             case INSTALL -> install(change.getInstall());
@@ -260,6 +266,15 @@ public final class AccessChanges {
         roles.keySet().removeIf(isOwn);
         users.keySet().removeIf(isOwn);
         revokeFromAll(isOwn);
+    }
+
+    private void confirm(String keyspace, ConfirmedKeyspace confirmation) {
+        requireKeyspace(keyspace);
+        if (confirmation.getId() == 0) {
+            confirmed.remove(keyspace);
+        } else {
+            confirmed.put(keyspace, confirmation.toBuilder().setName(keyspace).build());
+        }
     }
 
     private DeletedLives livesOf(String keyspace) {
@@ -522,6 +537,7 @@ public final class AccessChanges {
                 role.toBuilder().clearGrants().addAllGrants(grants.values()).build());
     }
 
+    /** Leaves out the confirmations, because a restored keyspace has a new id. */
     private void add(AccessRules source) {
         for (Role role : source.getRolesList()) {
             addRole(role.getName());

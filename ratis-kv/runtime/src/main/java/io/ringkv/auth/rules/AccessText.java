@@ -43,6 +43,9 @@ public final class AccessText {
             case ACCEPT_CERTIFICATES ->
                 (change.getAcceptCertificates() ? "accept" : "refuse") + " the earlier certificates of keyspace "
                         + name;
+            case CONFIRM_KEYSPACE ->
+                (change.getConfirmKeyspace().getId() == 0 ? "no longer confirm" : "confirm")
+                        + " that the name of keyspace " + name + " has had no other owner elsewhere";
             case SET_TICKET ->
                 (change.getSetTicket() == 0 ? "cancel" : "announce") + " a change of the users of keyspace " + name;
             case SET_ENABLED -> change.getSetEnabled() ? "enable authentication" : "disable authentication";

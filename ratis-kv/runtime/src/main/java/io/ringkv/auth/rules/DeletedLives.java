@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The deleted keyspaces of one name, the latest last. A certificate carries only a name, so it belongs to the first of
- * them that was deleted at or after its issue, or else to the present keyspace. The managers replay these decisions
- * from their log. Pure.
+ * them that was deleted at or after its issue, or else to the present keyspace. From feature level 8,
+ * {@link io.ringkv.rpc.support.UnboundCertificates} asks only whether all are accepted. The managers replay these
+ * decisions from their log. Pure.
  *
  * <p>Invariant: a deletion that does not keep the users refuses all certificates up to its time. Only an admin, or a
  * keyspace that continues theirs, has them accepted again. A copy whose original was deleted refuses all later ones,

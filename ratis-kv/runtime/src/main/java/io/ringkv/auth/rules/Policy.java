@@ -8,11 +8,13 @@ import com.google.protobuf.CodedOutputStream;
 import io.ringkv.common.collect.PersistentMap;
 import io.ringkv.rpc.AccessDelta;
 import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ConfirmedKeyspace;
 import io.ringkv.rpc.PrefixGrant;
 import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.rpc.support.Secrets;
+import io.ringkv.rpc.support.UnboundCertificates;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -276,18 +278,19 @@ public final class Policy {
         return part(keyspace).deleted;
     }
 
+    /** The confirmation of a name; without fields if it has none. */
+    public ConfirmedKeyspace confirmed(String keyspace) {
+        return KeyspaceRules.confirmed(part(keyspace).rules, keyspace);
+    }
+
     /** Whether a certificate of a user who is bound to this keyspace belongs to a deleted keyspace of its name. */
     public boolean isOfDeletedKeyspace(String user, long issuedMillis, String keyspace) {
         return !deleted(keyspace).accepts(issuedMillis) && isTenantOf(user, keyspace);
     }
 
-    /**
-     * Whether a user is bound to this keyspace and is no admin, so that its certificate belongs to one owner of the
-     * name.
-     */
+    /** Whether a user is a {@linkplain UnboundCertificates#isTenant tenant} of this keyspace. */
     public boolean isTenantOf(String user, String keyspace) {
-        return user(user).getKeyspace().equals(keyspace)
-                && !user(user).getRolesList().contains(Rights.ADMIN_ROLE);
+        return user(user).getKeyspace().equals(keyspace) && UnboundCertificates.isTenant(user(user));
     }
 
     public boolean hasUsers() {

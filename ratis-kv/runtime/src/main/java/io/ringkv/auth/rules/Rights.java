@@ -3,6 +3,7 @@ package io.ringkv.auth.rules;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.PrefixGrant;
+import io.ringkv.rpc.support.KeyspaceRules;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -16,7 +17,7 @@ public final class Rights {
     /** The rights of everybody while authentication is disabled. */
     public static final Rights UNCHECKED = new Rights("", Requirement.MEMBER, List.of());
 
-    public static final String ADMIN_ROLE = "admin";
+    public static final String ADMIN_ROLE = KeyspaceRules.ADMIN;
 
     private final String user;
     private final Requirement highest;

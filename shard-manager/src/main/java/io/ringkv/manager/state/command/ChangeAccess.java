@@ -44,6 +44,9 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
     private record Need(String subject, Feature feature) {}
 
     private Need need() {
+        if (change.hasConfirmKeyspace()) {
+            return new Need("Confirming the owner of a keyspace", Feature.CONFIRMED_KEYSPACES);
+        }
         if (ChangeKinds.concernsDeletedKeyspaces(change)) {
             return new Need("Recording deleted keyspaces", Feature.KEYSPACE_LIVES);
         }

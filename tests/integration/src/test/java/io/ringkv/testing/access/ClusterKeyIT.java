@@ -22,6 +22,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -77,7 +79,7 @@ final class ClusterKeyIT {
     }
 
     @Test
-    void onlyMembersAreServedUntilTheFirstAdminExists() throws IOException {
+    void onlyMembersAreServedUntilTheFirstAdminExists() {
         NodeProcess node = nodes.start(
                 "n1",
                 Map.of(
@@ -133,7 +135,7 @@ final class ClusterKeyIT {
             // Only a new connection sees the certificates.
             try (RingKvClient client = connect(second, admin);
                     SSLSocket socket =
-                            socketTo(second.server().gateway().addresses().get("http"))) {
+                            socketTo(second.server().gateway().addresses().get("http"), null)) {
                 assertThat(client.blocking().increment(KEY, 1, WRITE).value()).isEqualTo(++writes);
                 shown.add(socket.getSession().getPeerCertificates()[0]);
             }
@@ -193,6 +195,25 @@ final class ClusterKeyIT {
     }
 
     @Test
+    void aCertificateForOneKeyspaceIsNotThatOfTheClustersAdmin() throws IOException {
+        NodeProcess node = nodes.start("n1", Map.of("key", key.toString(), "etcd.port", "0"));
+        awaitAuthentication(node);
+        run(0, "tls issue --user admin --name bound --keyspace-id 5f0c9a7e31b2d483 --dir " + key.getParent());
+        Path bound = Files.writeString(
+                key.resolveSibling("bound.pem"),
+                Files.readString(key.resolveSibling("bound.crt")) + Files.readString(key.resolveSibling("bound.key")));
+
+        Map<String, String> ports = node.server().gateway().addresses();
+        Map.of(
+                        "http", "GET /v1/status HTTP/1.0\r\n\r\n",
+                        "etcd", "POST /v3/kv/put HTTP/1.0\r\nContent-Length: 14\r\n\r\n{\"key\":\"aw==\"}")
+                .forEach((port, request) -> {
+                    assertThat(firstLine(ports.get(port), admin, request)).contains(" 200 ");
+                    assertThat(firstLine(ports.get(port), bound, request)).containsPattern(" 40[01] ");
+                });
+    }
+
+    @Test
     void theFilesOfTlsInitImplyAuthenticationToo() {
         Path files = root.resolve("tls");
         run(0, "tls init --hosts 127.0.0.1 --dir " + files);
@@ -212,17 +233,23 @@ final class ClusterKeyIT {
         assertThat(run(7, "get k" + anonymous)).contains("UNAUTHENTICATED");
     }
 
-    private SSLSocket socketTo(String address) throws IOException {
-        SSLContext context = new TlsFiles<>(stranger, null, null, TlsMaterial::jdkContext).current();
+    private SSLSocket socketTo(String address, @Nullable Path certificate) throws IOException {
+        SSLContext context = new TlsFiles<>(stranger, certificate, certificate, TlsMaterial::jdkContext).current();
         HostPort port = HostPort.parse(address);
         return (SSLSocket) context.getSocketFactory().createSocket(port.host(), port.port());
     }
 
-    private String firstLine(String address, String request) throws IOException {
-        try (SSLSocket socket = socketTo(address)) {
+    private String firstLine(String address, String request) {
+        return firstLine(address, null, request);
+    }
+
+    private String firstLine(String address, @Nullable Path certificate, String request) {
+        try (SSLSocket socket = socketTo(address, certificate)) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
             return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))
                     .readLine();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
     }
 

@@ -16,11 +16,15 @@ import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.keyspace.KeyspaceCalls;
+import io.ringkv.client.keyspace.KeyspaceLives;
 import io.ringkv.common.Feature;
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.rpc.KeyspaceAdminOp;
+import io.ringkv.rpc.KeyspaceMirror;
 import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
+import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.main.ServerProcess;
 import io.ringkv.support.restore.Restore;
@@ -384,7 +388,12 @@ final class StoredDataIT {
         EmbeddedClusterOptions options = nodeWithMirrors(release, directory);
         List<String> access = release.lines("mirrors-access.txt");
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options)) {
-            if (upgrades) {
+            if (upgrades && datesCertificates(cluster)) {
+                String plan = "cluster upgrade --plan";
+                Commands.awaitOutput(plan + " --endpoints " + cluster.endpoints(), "Nothing was changed");
+                assertThat(succeed(cluster, plan).contains("ringkv keyspace accept-certificates shop"))
+                        .as("whether the plan names the keyspace whose name was used before")
+                        .isEqualTo(release.hasFeedAndFormerShop());
                 Commands.upgrade(cluster.endpoints());
             }
             assertThat(ShopData.describeAccess()).isEqualTo(access);
@@ -401,18 +410,49 @@ final class StoredDataIT {
                     .containsExactly(stored.getId(), stored.getRevision() + 1);
         }
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options.withTls(true))) {
+            boolean isDated = datesCertificates(cluster);
+            KeyspaceCalls shop = Shards.of(cluster.client()).keyspace("shop", PATIENCE);
+            if (release.hasFeedAndFormerShop()) {
+                Instant beforeDeletion =
+                        Instant.parse(release.lines("mirrors-former-owner.txt").getFirst());
+                assertThat(readShop(cluster, beforeDeletion)).contains(isDated ? "was issued before" : "another owner");
+            }
+            if (release.hasFeedAndFormerShop() && !isDated) {
+                assertThat(readShop(cluster, Instant.now())).contains("another owner");
+                new KeyspaceLives(cluster.client().admin(), shop).acceptCertificates(true);
+                long version = cluster.manager("n1").state().access().version();
+                EmbeddedCluster.await(
+                        PATIENCE, () -> cluster.server("n1").access().storedVersion() >= version, () -> "the rules");
+            }
             CertificateClient app = new CertificateClient(cluster.tlsDirectory(), "shop/app");
             assertThat(ShopData.READS)
                     .map(read -> ShopData.result(app.post(ShopData.ETCD, read)))
                     .isEqualTo(access);
-            if (release.hasFeedAndFormerShop()) {
-                Instant beforeDeletion =
-                        Instant.parse(release.lines("mirrors-former-owner.txt").getFirst());
-                CertificateClient former = new CertificateClient(cluster.tlsDirectory(), "shop/app", beforeDeletion);
-                assertThat(ShopData.result(former.post(ShopData.ETCD, ShopData.READS.getFirst())))
-                        .contains("certificate");
-            }
+
+            Instant beforeFence = Instant.now();
+            long fence = KeyspaceMirrors.fenceOf(
+                    KeyspaceMirror.newBuilder().setTag(1).build());
+            shop.administer(
+                            shop.describe().join().getId(),
+                            KeyspaceAdminOp.newBuilder().setRaise(KeyspaceMirrors.alarmOf(fence)))
+                    .join();
+            long fencedMillis = shop.describe().join().getFencedWallMillis();
+            EmbeddedCluster.await(PATIENCE, () -> System.currentTimeMillis() > fencedMillis, () -> "a later time");
+            assertThat(readShop(cluster, beforeFence)).contains(isDated ? access.getFirst() : "another owner");
+            assertThat(readShop(cluster, Instant.now())).contains(isDated ? "was issued after" : "another owner");
         }
+    }
+
+    private static boolean datesCertificates(EmbeddedCluster cluster) {
+        return !Feature.CONFIRMED_KEYSPACES.isActive(
+                Shards.of(cluster.client()).map().activeLevel());
+    }
+
+    /** Reads with a certificate of this time that has no keyspace id. */
+    private static String readShop(EmbeddedCluster cluster, Instant issued)
+            throws IOException, GeneralSecurityException {
+        return ShopData.result(new CertificateClient(cluster.tlsDirectory(), "shop/app", issued)
+                .post(ShopData.ETCD, ShopData.READS.getFirst()));
     }
 
     private static EmbeddedClusterOptions nodeWithMirrors(Release release, Path directory) throws IOException {

@@ -63,11 +63,10 @@ final class FormerTenantsIT extends TenantsWithCertificates {
         PortClient former = issue("shop/root");
         var stream = former.watch("key: 'k'");
         run("keyspace delete shop");
-        PortClient next = issue("shop/root");
         create("shop");
-
-        next.put("k", "secret");
-        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+        issueFor("shop", "shop/root").put("k", "secret");
+        assertThatThrownBy(issue("shop/root")::all).as("whatever its date").hasMessageContaining(OTHER_OWNER);
+        assertThatThrownBy(former::all).hasMessageContaining(OTHER_OWNER);
         try {
             assertThat(stream.read()).matches(reply -> reply.getCanceled() && reply.getEventsCount() == 0);
         } catch (StatusException ended) {
@@ -77,7 +76,7 @@ final class FormerTenantsIT extends TenantsWithCertificates {
         run("keyspace accept-certificates shop");
         assertThat(former.all().getCount()).isOne();
         run("keyspace accept-certificates shop --off");
-        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+        assertThatThrownBy(former::all).hasMessageContaining(OTHER_OWNER);
     }
 
     @Test
@@ -93,10 +92,6 @@ final class FormerTenantsIT extends TenantsWithCertificates {
         create("probed");
         assertThat(former.statusOf(address, "/health")).isEqualTo(503);
         assertThat(former.statusOf(address, "/health?serializable=true")).isEqualTo(200);
-    }
-
-    private String idOf(String name) {
-        return Keyspaces.of(cluster.client()).get(name).join().orElseThrow().id();
     }
 
     @Test
@@ -142,26 +137,22 @@ final class FormerTenantsIT extends TenantsWithCertificates {
         run("keyspace delete filled --yes");
         run("keyspace restore filled --with-users --from " + backups.resolve("second"));
 
-        assertThatThrownBy(plain::all).hasMessageContaining(EARLIER);
+        assertThatThrownBy(plain::all).hasMessageContaining(OTHER_OWNER);
         assertThatThrownBy(bound::all).hasMessageContaining(OTHER_ID);
     }
 
     /** The name may have gone to another customer in the cluster that has taken over. */
     @Test
-    void aFencedKeyspaceRefusesLaterCertificates() {
+    void aFencedKeyspaceRefusesCertificatesWithoutAnId() {
         create("moved");
-        PortClient earlier = issue("moved/root");
         KeyspaceCalls calls = Shards.of(cluster.client()).keyspace("moved", PortClient.WAIT);
         long id = calls.describe().join().getId();
         KeyspaceAlarm fence = KeyspaceMirrors.alarmOf(
                 KeyspaceMirrors.fenceOf(KeyspaceMirror.newBuilder().setTag(1).build()));
         calls.administer(id, KeyspaceAdminOp.newBuilder().setRaise(fence)).join();
-        long fencedMillis = calls.describe().join().getFencedWallMillis();
-        EmbeddedCluster.await(PortClient.WAIT, () -> System.currentTimeMillis() > fencedMillis, () -> "a later time");
         PortClient later = issue("moved/root");
 
-        assertThat(earlier.all().getCount()).isZero();
-        assertThatThrownBy(later::all).hasMessageContaining("was issued after the keyspace moved was fenced");
+        assertThatThrownBy(later::all).hasMessageContaining(OTHER_OWNER);
         assertThat(issue("moved/root", idOf("moved")).all().getCount()).isZero();
 
         calls.administer(id, KeyspaceAdminOp.newBuilder().setDisarm(fence)).join();
@@ -169,27 +160,22 @@ final class FormerTenantsIT extends TenantsWithCertificates {
     }
 
     @Test
-    void aMirrorRefusesTheCertificatesSinceItWasLastEqualToItsSource() {
+    void aMirrorRefusesCertificatesWithoutAnIdUntilAnAdminAcceptsThem() {
         try (EmbeddedCluster primary =
                 EmbeddedCluster.start(EmbeddedClusterOptions.ofNodes(1).withShards(1))) {
             Keyspaces source = Keyspaces.of(primary.client());
             String id = source.create("copied", WITH_ROOT).join().keyspace().id();
-            String mirror = "keyspace mirror copied --once --from-cluster " + primary.endpoints();
-            PortClient earlier = issue("copied/root");
-            run(mirror);
-            PortClient later = issue("copied/root");
+            PortClient unbound = issue("copied/root");
+            run("keyspace mirror copied --once --from-cluster " + primary.endpoints());
             String read = "key: 'k' serializable: true";
 
-            assertThat(earlier.ask(KVGrpc.getRangeMethod(), read).getCount()).isZero();
             assertThat(issue("copied/root", id)
                             .ask(KVGrpc.getRangeMethod(), read)
                             .getCount())
                     .isZero();
-            assertThatThrownBy(() -> later.ask(KVGrpc.getRangeMethod(), read))
-                    .hasMessageContaining("run ringkv keyspace mirror");
-
-            run(mirror);
-            assertThat(later.ask(KVGrpc.getRangeMethod(), read).getCount()).isZero();
+            assertThatThrownBy(() -> unbound.ask(KVGrpc.getRangeMethod(), read)).hasMessageContaining(OTHER_OWNER);
+            run("keyspace accept-certificates copied");
+            assertThat(unbound.ask(KVGrpc.getRangeMethod(), read).getCount()).isZero();
         }
     }
 
@@ -205,12 +191,12 @@ final class FormerTenantsIT extends TenantsWithCertificates {
 
         run("keyspace delete mall --yes");
         create("mall");
-        PortClient next = issue("kube");
+        PortClient next = issueFor("mall", "kube");
         assertThatThrownBy(next::all).hasMessageContaining("permission denied");
 
         run("role grant kube readwrite --all-keys --keyspace mall");
         assertThat(next.all().getCount()).isZero();
-        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+        assertThatThrownBy(former::all).hasMessageContaining(OTHER_OWNER);
     }
 
     @Test
@@ -221,7 +207,7 @@ final class FormerTenantsIT extends TenantsWithCertificates {
 
         create("half");
 
-        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+        assertThatThrownBy(former::all).hasMessageContaining(OTHER_OWNER);
     }
 
     @Test
@@ -267,8 +253,8 @@ final class FormerTenantsIT extends TenantsWithCertificates {
 
         run("keyspace restore inn --source newcomer --with-users --from " + backups.resolve("new"));
 
-        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
-        assertThat(issue("inn/root").all().getCount()).isZero();
+        assertThatThrownBy(former::all).hasMessageContaining(OTHER_OWNER);
+        assertThat(issueFor("inn", "inn/root").all().getCount()).isZero();
     }
 
     @Test
@@ -292,20 +278,36 @@ final class FormerTenantsIT extends TenantsWithCertificates {
     }
 
     @Test
+    void aRestoreIntoAKeyspaceThatWasCreatedForItsKeptUsersAdmitsThem(@TempDir Path backup) {
+        create("heir");
+        PortClient owner = issue("heir/root");
+        owner.put("k", "v");
+        run("backup create " + backup);
+        run("keyspace delete heir --yes --keep-users");
+        run("keyspace create heir");
+
+        assertThat(run("keyspace restore heir --from " + backup)).doesNotContain("certificates");
+
+        assertThat(owner.all().getCount()).isOne();
+    }
+
+    @Test
     void aRestoreEndsTheEmptyKeyspaceOfALaterCustomer(@TempDir Path backup) {
         create("lent");
-        PortClient first = issue("lent/root");
+        PortClient first = issueFor("lent", "lent/root");
         first.put("owner", "first");
         run("backup create " + backup);
         run("keyspace delete lent --yes");
         create("lent");
-        PortClient second = issue("lent/root");
+        PortClient second = issueFor("lent", "lent/root");
+        PortClient unbound = issue("lent/root");
 
         for (int round = 0; round < 2; round++) {
             run("keyspace restore lent --with-users --from " + backup);
 
             assertThat(first.all().getCount()).isOne();
-            assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
+            assertThatThrownBy(second::all).hasMessageContaining(OTHER_ID);
+            assertThatThrownBy(unbound::all).hasMessageContaining(OTHER_OWNER);
             run("keyspace delete lent --yes");
         }
     }
@@ -325,7 +327,7 @@ final class FormerTenantsIT extends TenantsWithCertificates {
         assertThat(run("keyspace restore reused" + load)).contains("certificates and grants have ended");
         run("keyspace restore prepared" + load);
 
-        assertThatThrownBy(later::all).hasMessageContaining(EARLIER);
+        assertThatThrownBy(later::all).hasMessageContaining(OTHER_OWNER);
         assertThat(only.all().getCount()).isZero();
     }
 
@@ -348,7 +350,7 @@ final class FormerTenantsIT extends TenantsWithCertificates {
     @Test
     void keptUsersAndARestoreContinueOnlyTheirOwnCustomer(@TempDir Path backups) {
         create("bank");
-        PortClient first = issue("bank/root");
+        PortClient first = issueFor("bank", "bank/root");
         first.put("owner", "first");
         run("keyspace delete bank --yes --keep-users");
         run("keyspace create bank");
@@ -357,7 +359,7 @@ final class FormerTenantsIT extends TenantsWithCertificates {
 
         run("keyspace delete bank --yes");
         create("bank");
-        PortClient second = issue("bank/root");
+        PortClient second = issueFor("bank", "bank/root");
         second.put("owner", "second");
         run("keyspace delete bank --yes");
         run("keyspace restore bank --with-users --from " + backups.resolve("first"));
@@ -367,7 +369,8 @@ final class FormerTenantsIT extends TenantsWithCertificates {
                         .getValue()
                         .toStringUtf8())
                 .isEqualTo("first");
-        assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
+        assertThatThrownBy(second::all).hasMessageContaining(OTHER_ID);
+        assertThatThrownBy(issue("bank/root")::all).hasMessageContaining(OTHER_OWNER);
     }
 
     @Test

@@ -54,7 +54,18 @@ final class OldBackupTenantsIT extends TenantsWithCertificates {
 
         assertThat(run("keyspace restore quarry --with-users --from " + backup)).contains("another owner's");
 
-        assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
+        assertThatThrownBy(second::all).hasMessageContaining(OTHER_OWNER);
+    }
+
+    @Test
+    void aKeyspaceFromABackupWithoutALineageCountsAsACopy(@TempDir Path backup) throws IOException {
+        create("kiln");
+        backUpAtLevel6(backup);
+        run("keyspace delete kiln --keep-users");
+
+        assertThat(run("keyspace restore kiln --from " + backup)).contains("ringkv keyspace accept-certificates kiln");
+
+        assertThatThrownBy(issue("kiln/root")::all).hasMessageContaining(OTHER_OWNER);
     }
 
     @Test
@@ -69,7 +80,7 @@ final class OldBackupTenantsIT extends TenantsWithCertificates {
         assertThat(run("keyspace restore mill --with-users --from " + backup))
                 .contains("ringkv keyspace accept-certificates mill");
 
-        assertThatThrownBy(second::all).hasMessageContaining(EARLIER);
+        assertThatThrownBy(second::all).hasMessageContaining(OTHER_OWNER);
         assertThat(cluster.manager("n1").state().access().deleted("mill").lives())
                 .hasSize(2)
                 .noneMatch(DeletedKeyspace::getAccepted);

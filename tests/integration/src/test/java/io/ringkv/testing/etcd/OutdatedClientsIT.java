@@ -47,7 +47,7 @@ final class OutdatedClientsIT extends TenantsWithCertificates {
 
         assertThat(Keyspaces.of(cluster.client()).get(name).join()).isEmpty();
         create(name);
-        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+        assertThatThrownBy(former::all).hasMessageContaining(OTHER_OWNER);
     }
 
     @Test
@@ -64,7 +64,7 @@ final class OutdatedClientsIT extends TenantsWithCertificates {
 
         assertThat(cluster.manager("n1").state().access().version()).isEqualTo(version);
         create("hostel");
-        assertThatThrownBy(former::all).hasMessageContaining(EARLIER);
+        assertThatThrownBy(former::all).hasMessageContaining(OTHER_OWNER);
     }
 
     @Test

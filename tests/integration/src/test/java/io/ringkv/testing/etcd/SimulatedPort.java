@@ -16,6 +16,7 @@ import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.Await;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -109,7 +110,8 @@ final class SimulatedPort implements AutoCloseable {
                 cluster.client()::admin,
                 (method, status) -> outcomes.add(status),
                 metrics,
-                () -> true);
+                () -> true,
+                () -> FeatureLevel.HIGHEST);
         var port = new EtcdConnection.Port("default", true);
         var members = new ClusterMethods(
                 () -> CompletableFuture.completedFuture(ClusterStatus.getDefaultInstance()),

@@ -33,7 +33,8 @@ import org.junit.jupiter.api.TestInstance;
 /** One node with TLS for all tests of a class, which create tenants and connect with their certificates. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class TenantsWithCertificates {
-    static final String EARLIER = "was issued before the former keyspace";
+    static final String OTHER_OWNER = "may have had another owner";
+
     static final KeyspaceSettings WITH_ROOT =
             KeyspaceSettings.defaults().withRootPasswordHash("$2b$04$" + "a".repeat(21) + "." + "a".repeat(31));
 
@@ -70,8 +71,17 @@ abstract class TenantsWithCertificates {
                 .issueClient(name, user, keyspaceId, Duration.ofDays(1));
         TlsOptions tls = TlsOptions.trusting(files.resolve("ca.crt"))
                 .withCertificate(files.resolve(name + ".crt"), files.resolve(name + ".key"));
-        ports.add(new PortClient(cluster, "n1", "etcd", Optional.of(tls)));
+        ports.add(new PortClient(cluster, cluster.runningServers().getFirst(), "etcd", Optional.of(tls)));
         return ports.get(ports.size() - 1);
+    }
+
+    final String idOf(String name) {
+        return Keyspaces.of(cluster.client()).get(name).join().orElseThrow().id();
+    }
+
+    /** Connects with a certificate that is bound to the present keyspace of this name. */
+    final PortClient issueFor(String keyspace, String user) {
+        return issue(user, idOf(keyspace));
     }
 
     final void create(String name) {
@@ -86,9 +96,17 @@ abstract class TenantsWithCertificates {
     }
 
     final void awaitRules() {
-        long version = cluster.manager("n1").state().access().version();
+        long version = cluster.manager(cluster.runningManagers().getFirst())
+                .state()
+                .access()
+                .version();
         EmbeddedCluster.await(
-                PortClient.WAIT, () -> cluster.server("n1").access().storedVersion() >= version, () -> "the rules");
+                PortClient.WAIT,
+                () -> cluster.server(cluster.runningServers().getFirst())
+                                .access()
+                                .storedVersion()
+                        >= version,
+                () -> "the rules");
     }
 
     /** Leaves the users and records nothing, as an interrupted deletion or --keep-users of release 0.6 does. */
