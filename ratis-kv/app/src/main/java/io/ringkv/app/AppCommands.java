@@ -1,5 +1,6 @@
 package io.ringkv.app;
 
+import io.ringkv.app.hook.HookCommands;
 import io.ringkv.app.updater.UpdaterCommand;
 import io.ringkv.cli.CommandProvider;
 import io.ringkv.cli.LazyCommand;
@@ -30,6 +31,7 @@ public final class AppCommands implements CommandProvider {
                 InitCommand.class,
                 DevCommand.class,
                 UpdaterCommand.class,
+                HookCommands.group(),
                 LazyCommand.group(
                         "tls",
                         "Issue certificates, or create a CA for nodes without a cluster key.",

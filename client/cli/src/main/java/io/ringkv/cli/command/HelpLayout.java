@@ -93,7 +93,7 @@ public final class HelpLayout implements IHelpSectionRenderer {
             case "replicas", "handoff" -> "Inspect";
             case "plan", "apply", "op", "recover", "compact", "tls" -> "Administer";
             case "node", "server", "servers", "manager", "cluster", "dev", "bench", "overload", "lab" -> "Run";
-            case "init", "updater" -> "Run";
+            case "init", "updater", "hook" -> "Run";
             case "user", "role", "auth" -> "Administer";
             case "shell" -> "Data";
             case "backup" -> "Administer";

@@ -1,10 +1,11 @@
 package io.ringkv.app.updater;
 
+import io.ringkv.app.kubernetes.Kubernetes;
+import io.ringkv.app.kubernetes.KubernetesObject;
 import io.ringkv.app.updater.plan.NodePod;
 import io.ringkv.app.updater.plan.NodePod.State;
 import io.ringkv.app.updater.plan.NodeSet;
 import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +27,7 @@ final class NodeSetReader {
     }
 
     NodeSet set() throws IOException, InterruptedException {
-        KubernetesObject set = parse(name, kubernetes.call("GET", "apis/apps/v1", "statefulsets/" + name, ""));
+        KubernetesObject set = kubernetes.get("apis/apps/v1", "statefulsets/" + name).object(name);
         // Helm applies the updater before the StatefulSet, whose former state must not count as a finished upgrade.
         if (rollout != null && !set.is(rollout, "metadata", "annotations", "ringkv.io/rollout")) {
             throw new IOException("The StatefulSet " + name + " is not of this updater's rollout " + rollout);
@@ -60,11 +61,11 @@ final class NodeSetReader {
     }
 
     private NodePod pod(String podName, NodeSet set) throws IOException, InterruptedException {
-        Kubernetes.Reply reply = kubernetes.call("GET", "api/v1", "pods/" + podName, "");
-        if (reply.status() == HttpURLConnection.HTTP_NOT_FOUND) {
+        Kubernetes.Reply reply = kubernetes.get("api/v1", "pods/" + podName);
+        if (reply.isNotFound()) {
             return NodePod.absent(podName);
         }
-        KubernetesObject pod = parse(podName, reply);
+        KubernetesObject pod = reply.object(podName);
         if (pod.has("metadata", "deletionTimestamp")) {
             return NodePod.absent(podName);
         }
@@ -90,12 +91,5 @@ final class NodeSetReader {
             return State.STOPPED;
         }
         return node.isTrue("started") ? State.UNREADY : State.STARTING;
-    }
-
-    private static KubernetesObject parse(String name, Kubernetes.Reply reply) throws IOException {
-        if (reply.status() != HttpURLConnection.HTTP_OK) {
-            throw new IOException("Cannot read " + name + ": " + reply.refusal());
-        }
-        return KubernetesObject.parse(name, reply.body());
     }
 }

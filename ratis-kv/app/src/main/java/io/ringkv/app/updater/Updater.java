@@ -1,5 +1,6 @@
 package io.ringkv.app.updater;
 
+import io.ringkv.app.kubernetes.Kubernetes;
 import io.ringkv.app.updater.plan.NodePod;
 import io.ringkv.app.updater.plan.NodeSet;
 import io.ringkv.app.updater.plan.UpdatePlan;
@@ -62,10 +63,10 @@ final class Updater {
             throws InterruptedException {
         try {
             Kubernetes.Reply reply =
-                    kubernetes.call(method, "api/v1", "pods/" + pod.name() + subresource, JsonTree.compact(body));
+                    kubernetes.call(method, "api/v1", "pods/" + pod.name() + subresource, Kubernetes.JSON, JsonTree.compact(body));
             return new Progress(
                     false,
-                    reply.status() / 100 == 2
+                    reply.isSuccess()
                             ? "Replacing " + pod.name()
                             : "Cannot replace " + pod.name() + ": " + reply.refusal());
         } catch (IOException e) {

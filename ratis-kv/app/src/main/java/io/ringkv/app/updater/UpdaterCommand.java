@@ -1,5 +1,6 @@
 package io.ringkv.app.updater;
 
+import io.ringkv.app.kubernetes.PodAccount;
 import io.ringkv.cli.command.Console;
 import io.ringkv.cli.command.RingKvTask;
 import java.io.IOException;

@@ -3,6 +3,8 @@ package io.ringkv.app.updater;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.app.kubernetes.Kubernetes;
+import io.ringkv.app.kubernetes.PodAccount;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -131,7 +133,7 @@ final class UpdaterTest {
     }
 
     private Updater.Progress step(boolean observes) throws InterruptedException {
-        Kubernetes kubernetes = (method, group, resource, body) -> {
+        Kubernetes kubernetes = (method, group, resource, mediaType, body) -> {
             if (!method.equals("GET")) {
                 changes.add(method + " " + resource + " " + body);
                 return replyToChange;

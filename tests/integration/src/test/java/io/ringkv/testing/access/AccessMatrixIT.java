@@ -277,6 +277,7 @@ final class AccessMatrixIT {
             "dev",
             "servers",
             "updater",
+            "hook",
             "lab",
             "bench",
             "overload",

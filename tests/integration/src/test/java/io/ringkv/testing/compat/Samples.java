@@ -29,6 +29,8 @@ final class Samples {
     private static final Map<String, String> EXEMPT_COMMANDS = Map.of(
             "prints no JSON of its own",
             "help, shell, dev, node, server, servers, manager, lab node, lab server, debug dump, keyspace mirror, updater",
+            "is a job of the Helm chart, which reads only its exit code",
+            "hook check, hook issue, hook restored, hook drain, hook remove",
             "prints the document of bench",
             "bench p1, bench p2",
             "prints the document of lab run",

@@ -1,4 +1,4 @@
-package io.ringkv.app.updater;
+package io.ringkv.app.kubernetes;
 
 import io.ringkv.support.json.JsonTreeReader;
 import java.io.IOException;
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * An object from Kubernetes, or a part of one. A field that is required and missing is an {@link IOException}, and
  * never a default.
  */
-final class KubernetesObject {
+public final class KubernetesObject {
     private final String name;
     private final @Nullable Object tree;
 
@@ -34,23 +34,23 @@ final class KubernetesObject {
         return new KubernetesObject(name, tree);
     }
 
-    boolean has(String... path) {
+    public boolean has(String... path) {
         return find(Object.class, path).isPresent();
     }
 
-    boolean is(String expected, String... path) {
+    public boolean is(String expected, String... path) {
         return find(String.class, path).equals(Optional.of(expected));
     }
 
-    boolean isTrue(String... path) {
+    public boolean isTrue(String... path) {
         return find(Boolean.class, path).orElse(false);
     }
 
-    String text(String... path) throws IOException {
+    public String text(String... path) throws IOException {
         return find(String.class, path).filter(text -> !text.isEmpty()).orElseThrow(() -> missing(path));
     }
 
-    int number(String... path) throws IOException {
+    public int number(String... path) throws IOException {
         return find(Long.class, path)
                 .filter(number -> number >= 0 && number <= Integer.MAX_VALUE)
                 .orElseThrow(() -> missing(path))
@@ -58,7 +58,7 @@ final class KubernetesObject {
     }
 
     /** The element of a list whose field has this value; without one, an object that has no fields. */
-    KubernetesObject element(String field, String value, String... path) {
+    public KubernetesObject element(String field, String value, String... path) {
         if (find(Object.class, path).orElse(null) instanceof List<?> list) {
             for (Object each : list) {
                 KubernetesObject element = new KubernetesObject(name, each);
@@ -68,6 +68,12 @@ final class KubernetesObject {
             }
         }
         return new KubernetesObject(name, null);
+    }
+
+    /** The first element of a list; without one, an object that has no fields. */
+    public KubernetesObject first(String... path) {
+        Object found = find(Object.class, path).orElse(null);
+        return new KubernetesObject(name, found instanceof List<?> list && !list.isEmpty() ? list.getFirst() : null);
     }
 
     private <T> Optional<T> find(Class<T> type, String... path) {

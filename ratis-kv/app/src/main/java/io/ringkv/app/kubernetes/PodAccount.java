@@ -1,4 +1,4 @@
-package io.ringkv.app.updater;
+package io.ringkv.app.kubernetes;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -23,7 +23,7 @@ import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 
 /** Calls Kubernetes with the service account of the pod in which this process runs. */
-final class PodAccount implements Kubernetes {
+public final class PodAccount implements Kubernetes {
     private static final Path DIRECTORY = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
     private static final int TIMEOUT_SECONDS = 30;
 
@@ -32,7 +32,7 @@ final class PodAccount implements Kubernetes {
     private final HttpClient client;
 
     /** Reads the address that the kubelet gives every container, and the account's files. */
-    PodAccount(Map<String, String> environment) {
+    public PodAccount(Map<String, String> environment) {
         String host = environment.getOrDefault("KUBERNETES_SERVICE_HOST", "");
         if (host.isEmpty()) {
             throw unusable("KUBERNETES_SERVICE_HOST is not set");
@@ -69,14 +69,14 @@ final class PodAccount implements Kubernetes {
     }
 
     @Override
-    public Reply call(String method, String group, String resource, String body)
+    public Reply call(String method, String group, String resource, String mediaType, String body)
             throws IOException, InterruptedException {
         // The kubelet replaces the token before it expires.
         String token = Files.readString(DIRECTORY.resolve("token")).strip();
         HttpRequest request = HttpRequest.newBuilder(
                         URI.create(server + "/" + group + "/namespaces/" + namespace + "/" + resource))
                 .header("Authorization", "Bearer " + token)
-                .header("Content-Type", "application/json")
+                .header("Content-Type", mediaType)
                 .method(method, HttpRequest.BodyPublishers.ofString(body))
                 .build();
         // A request's own timeout ends with the headers of the reply.
