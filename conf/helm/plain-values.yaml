@@ -1,7 +1,8 @@
 # The values of conf/kubernetes/ringkv.yaml. A published manifest can hold no keys, and applying it to a running cluster
 # must neither lock out its clients nor open further ports.
-tls: {enabled: false}
-auth: {enabled: false}
+tls: {keySecret: ringkv-key}
+# A new cluster then requires users, and the first node of an open one stops until its operator has decided.
+settings: {auth.mode: auto}
 etcd: {enabled: false}
 redis: {enabled: false}
 networkPolicy: {enabled: false}

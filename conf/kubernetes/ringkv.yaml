@@ -95,12 +95,12 @@ spec:
           args:
             - updater
             - ringkv
-            - --rollout=f50f1ef387cd9e01
+            - --rollout=6d5929565d4589b4
             - --ready-file=/tmp/updated
           readinessProbe: {"exec":{"command":["test","-e","/tmp/updated"]},"failureThreshold":1,"periodSeconds":5}
           resources: {"limits":{"memory":"256Mi"},"requests":{"cpu":"50m","memory":"192Mi"}}
           env:
-            - {name: NAME, value: "ringkv"}
+            - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
           volumeMounts:
             - {name: tmp, mountPath: /tmp}
       volumes:
@@ -113,10 +113,10 @@ metadata:
   # The updater and the next upgrade compare their values with these.
   annotations:
     ringkv.io/chart: ringkv
-    ringkv.io/rollout: "f50f1ef387cd9e01"
+    ringkv.io/rollout: "6d5929565d4589b4"
     ringkv.io/replicas: "3"
     ringkv.io/storage: "20Gi"
-    ringkv.io/auth: "false"
+    ringkv.io/auth: "true"
 spec:
   serviceName: ringkv-nodes
   replicas: 3
@@ -171,14 +171,19 @@ spec:
             - --listen-host=0.0.0.0
             - --advertise-host=$(POD).ringkv-nodes.$(NAMESPACE).svc
             - --peers=ringkv-0.ringkv-nodes.$(NAMESPACE).svc,ringkv-1.ringkv-nodes.$(NAMESPACE).svc,ringkv-2.ringkv-nodes.$(NAMESPACE).svc
+            - --auth-first-users=ringkv-prometheus
+            - --auth-mode=auto
             - --http-allowed-hosts=*.svc,*.svc.cluster.local
             - --initial-shards=3
             - --initial-wait=40s
+            - --tls-hosts=ringkv,ringkv.$(NAMESPACE),*.ringkv-nodes.$(NAMESPACE),ringkv.$(NAMESPACE).svc,*.ringkv-nodes.$(NAMESPACE).svc,ringkv.$(NAMESPACE).svc.cluster.local,*.ringkv-nodes.$(NAMESPACE).svc.cluster.local
+            - --tls-lifetime=365d
           env:
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - {name: RINGKV_KEY, value: /etc/ringkv/tls/cluster.key}
             - name: ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
           ports:
@@ -189,15 +194,15 @@ spec:
             - {name: manager-peer, containerPort: 7406}
             - {name: manager-raft, containerPort: 7407}
           startupProbe:
-            httpGet: {path: /livez, port: http}
+            httpGet: {path: /livez, port: http, scheme: HTTPS}
             timeoutSeconds: 5
             failureThreshold: 180
           livenessProbe:
-            httpGet: {path: /livez, port: http}
+            httpGet: {path: /livez, port: http, scheme: HTTPS}
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: http}
+            httpGet: {path: /readyz, port: http, scheme: HTTPS}
             timeoutSeconds: 5
           resources:
             limits:
@@ -208,8 +213,11 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /var/lib/ringkv}
             - {name: tmp, mountPath: /tmp}
+            - {name: tls, mountPath: /etc/ringkv/tls, readOnly: true}
       volumes:
         - {name: tmp, emptyDir: {}}
+        - name: tls
+          secret: {secretName: "ringkv-key", defaultMode: 0440}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -3,7 +3,7 @@
 # The name of the StatefulSet, with which the names of all objects begin. An upgrade cannot change it.
 fullnameOverride: ""
 
-# An image that was built from conf/docker/Dockerfile.
+# An image of the chart's release, built from conf/docker/Dockerfile.
 image: ringkv:local
 imagePullSecrets: []
 
@@ -12,7 +12,7 @@ replicas: 3
 # To lower replicas, name the nodes that leave the cluster permanently, such as [ringkv-3, ringkv-4]. Empty the list afterwards.
 decommission: []
 # An upgrade refuses these changes unless they are listed here, because forgotten values would cause them too:
-# "tls" turns TLS on or off, "auth" turns authentication on, and "image" and "backup" return the image and the backup to their defaults.
+# "tls" changes tls.enabled or tls.keySecret, "auth" turns authentication on, and "image" and "backup" return the image and the backup to their defaults.
 # With "storage", an installation is not refused for the volumes that an earlier cluster has left.
 allowChanges: []
 
@@ -38,16 +38,19 @@ etcd: {enabled: true, port: 2379}
 redis: {enabled: true, port: 6379}
 
 tls:
+  # With false, the cluster is open. That also needs auth.enabled=false, and `tls.mode: "off"` in the settings.
   enabled: true
   # With false, you provide the secrets NAME-member, NAME-backup and NAME-prometheus.
   generate: true
-  # The lifetime of the generated certificates, which each upgrade renews. Their CA lasts ten years.
+  # Instead of both: a secret with the cluster.key of `ringkv init`. The nodes, the backup and the jobs use it.
+  keySecret: ""
+  # The lifetime of the certificate that each node issues for itself, and renews while it runs.
   days: 365
   # Further DNS names under which clients reach the nodes.
   extraHosts: []
 
-# Adds the users NAME-admin, NAME-backup and NAME-prometheus, and enables authentication. It needs TLS.
-# A later false does not disable authentication; run `ringkv auth disable` for that.
+# Requires authentication, which begins with the users NAME-admin, NAME-backup and NAME-prometheus. It needs TLS.
+# With TLS, false needs `auth.mode: optional` in the settings. It does not disable authentication; run `ringkv auth disable` for that.
 auth:
   enabled: true
 
@@ -131,15 +134,11 @@ restore:
   # Further options of `ringkv cluster bootstrap`.
   options: []
 
-# The resources of the backup's pod and of the jobs that run the command line.
+# The resources of the backup's pod and of the jobs that call RingKV.
 toolResources:
   requests: {cpu: 100m, memory: 1Gi}
   limits: {memory: 1Gi}
-# The resources of the updater or the observer.
+# The resources of the updater or the observer, and of the jobs that call Kubernetes: NAME-check, NAME-issuer and NAME-restored.
 updaterResources:
   requests: {cpu: 50m, memory: 192Mi}
   limits: {memory: 256Mi}
-# The resources of the jobs that only call Kubernetes: NAME-check, NAME-issuer and NAME-restored.
-scriptResources:
-  requests: {cpu: 10m, memory: 32Mi}
-  limits: {memory: 64Mi}

@@ -64,11 +64,13 @@ its own objects, which by Helm's convention it does if the release's name contai
 {{- end }}
 {{- end }}
 
-{{/* With these, the command line in a pod signs in with the pod's certificate. */}}
+{{/* With these, the command line in a pod signs in with the pod's certificate or key. A node reads RINGKV_KEY too. */}}
 {{- define "ringkv.env" -}}
 - name: NAMESPACE
   valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-{{- if .Values.tls.enabled }}
+{{- if and .Values.tls.enabled .Values.tls.keySecret }}
+- {name: RINGKV_KEY, value: /etc/ringkv/tls/cluster.key}
+{{- else if .Values.tls.enabled }}
 - {name: RINGKV_TLS_CA, value: /etc/ringkv/tls/ca.crt}
 - {name: RINGKV_TLS_CERT, value: /etc/ringkv/tls/tls.crt}
 - {name: RINGKV_TLS_KEY, value: /etc/ringkv/tls/tls.key}
@@ -85,9 +87,9 @@ its own objects, which by Helm's convention it does if the release's name contai
 {{/* Takes (root, whose certificate). */}}
 {{- define "ringkv.volumes" -}}
 - {name: tmp, emptyDir: {}}
-{{- if (first .).Values.tls.enabled }}
+{{- with include "ringkv.tlsSecret" . }}
 - name: tls
-  secret: {secretName: {{ include "ringkv.prefix" (first .) }}-{{ last . }}, defaultMode: 0440}
+  secret: {secretName: {{ quote . }}, defaultMode: 0440}
 {{- end }}
 {{- end }}
 
@@ -116,28 +118,7 @@ resources:
 {{- end }}
 
 {{/*
-The command of a container that runs files/NAME.sh. Takes root, name, and callsKubernetes.
-As process 1, bash ignores SIGTERM unless it has a trap, and it runs a trap only between two commands or in `wait`.
-*/}}
-{{- define "ringkv.script" -}}
-command:
-  - bash
-  - -c
-  - |
-    set -meuo pipefail
-    trap 'kill %1; exit 143' TERM
-    {
-    {{- if .callsKubernetes }}
-    {{- regexReplaceAll "# shellcheck .*\n" (.root.Files.Get "files/kubernetes.sh") "" | trim | nindent 4 }}
-    {{- end }}
-    {{- regexReplaceAll "# shellcheck .*\n" (.root.Files.Get (print "files/" .name ".sh")) "" | trim | nindent 4 }}
-    } </dev/null &
-    set +m
-    wait %1
-{{- end }}
-
-{{/*
-A pod that runs the template ringkv.container.NAME, or else files/NAME.sh. Takes root, name, kind, restartPolicy, variables, resources and image.
+A pod that runs ringkv with args, or else the template ringkv.container.NAME. Takes root, name, kind, restartPolicy, args, resources and image.
 With callsKubernetes it has the account of ringkv.account. Otherwise it is a client of RingKV, and takes certificate and mountsBackup.
 */}}
 {{- define "ringkv.toolPod" -}}
@@ -160,8 +141,11 @@ spec:
       {{- include "ringkv.containerSettings" (list $values (.image | default .root.Values.image)) | nindent 6 }}
       {{- /* A user that the platform assigns may not enter the image's directory. */}}
       workingDir: /tmp
-      {{- if .root.Files.Get (print "files/" .name ".sh") }}
-      {{- include "ringkv.script" . | nindent 6 }}
+      {{- if .args }}
+      args:
+        {{- range .args }}
+        - {{ quote . }}
+        {{- end }}
       {{- else }}
       {{- include (print "ringkv.container." .name) .root | nindent 6 }}
       {{- end }}
@@ -170,15 +154,11 @@ spec:
       {{- end }}
       resources: {{ .resources | default .root.Values.toolResources | toJson }}
       env:
-        - {name: NAME, value: {{ quote $name }}}
-        {{- range $key, $value := .variables }}
-        - {name: {{ $key }}, value: {{ quote $value }}}
-        {{- end }}
         {{- if not .callsKubernetes }}
         {{- include "ringkv.env" .root | nindent 8 }}
         - name: RINGKV_ENDPOINTS
           value: {{ include "ringkv.peers" (list .root ":7400") }}
-        {{- else if $values.extraEnv }}
+        {{- else }}
         - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
         {{- end }}
         {{- range $values.extraEnv }}
@@ -217,7 +197,7 @@ spec:
 {{/* A job that Helm waits for, if it has hooks. Takes those, and the parameters of ringkv.toolPod. */}}
 {{- define "ringkv.job" -}}
 {{- $name := print (include "ringkv.prefix" .root) "-" .name }}
-{{- $resources := and .callsKubernetes .root.Values.scriptResources }}
+{{- $resources := and .callsKubernetes .root.Values.updaterResources }}
 {{- $pod := include "ringkv.toolPod" (merge (dict "kind" "jobs" "certificate" "member" "restartPolicy" "Never" "resources" $resources) .) }}
 {{- $isOffline := include "ringkv.isOffline" .root -}}
 apiVersion: batch/v1

@@ -3,6 +3,7 @@
 {{- $replicas := include "ringkv.replicas" . | int }}
 {{- $allowed := .Values.allowChanges | default list }}
 {{- $leaving := .Values.decommission | default list }}
+{{- $tlsSecret := include "ringkv.tlsSecret" (list . "member") }}
 {{- $forgotten := "Nothing was changed. If you forgot the release's values, add --reset-then-reuse-values. Otherwise set" }}
 
 {{- range untilStep $replicas (add $replicas (len $leaving) | int) 1 }}
@@ -28,14 +29,15 @@
 {{- fail (printf "%d nodes run, but replicas is %d. %s replicas=%d, or remove nodes permanently with --set 'decommission={%s}'" $present $replicas $forgotten $present (join "," $surplus)) }}
 {{- end }}
 {{- $node := first .spec.template.spec.containers }}
-{{- $hasTls := toJson $node.args | contains "--tls-cert-file=$(RINGKV_TLS_CERT)" }}
-{{- if and (ne $.Values.tls.enabled $hasTls) (not (has "tls" $allowed)) }}
-{{- fail (printf "This upgrade would change tls.enabled to %t, and the new pods could not reach the old ones. %s allowChanges={tls}; see docs/operate/kubernetes.md#upgrade" $.Values.tls.enabled $forgotten) }}
+{{- $liveSecret := "" }}
+{{- range .spec.template.spec.volumes }}{{ if eq .name "tls" }}{{ $liveSecret = .secret.secretName }}{{ end }}{{ end }}
+{{- if and (ne $tlsSecret $liveSecret) (not (has "tls" $allowed)) }}
+{{- fail (printf "This upgrade would change tls.enabled or tls.keySecret, and the new pods could not reach the old ones. %s allowChanges={tls}; see docs/operate/kubernetes.md#upgrade" $forgotten) }}
 {{- end }}
 {{- if and $.Values.auth.enabled (eq (dig "metadata" "annotations" "ringkv.io/auth" "" .) "false") (not (has "auth" $allowed)) }}
 {{- fail (printf "This upgrade would enable authentication, which locks out clients without a user. %s allowChanges={auth}" $forgotten) }}
 {{- end }}
-{{- if and $.Values.tls.enabled $.Values.tls.generate (not $hasTls) (not (lookup "v1" "Secret" $.Release.Namespace (print $name "-ca"))) }}
+{{- if and $.Values.tls.enabled (include "ringkv.hasCa" $) (not $liveSecret) (not (lookup "v1" "Secret" $.Release.Namespace (print $name "-ca"))) }}
 {{- fail (printf "This release has no CA yet. Nothing was changed. Upgrade once with tls.enabled=false and tls.generate=true, which stores the secret %s-ca, and then turn TLS on" $name) }}
 {{- end }}
 {{- if and (eq $.Values.image "ringkv:local") (ne $node.image "ringkv:local") (not (has "image" $allowed)) }}
@@ -88,24 +90,24 @@
 hook pre-upgrade before every sync, and `helm install` never does.
 */}}
 {{- $isOffline := include "ringkv.isOffline" . }}
-{{- $variables := dict "REPLICAS" $replicas "TLS" (ternary "" .Values.tls.enabled (and (has "tls" $allowed) (not (empty $isOffline)))) "EXPIRY" "" "FORMER_NAME" "" "KEEP" "" "CLAIM" ""
-  "VOLUMES" (include "ringkv.claimName" .) "RESTORES" (ternary (include "ringkv.isRestoring" .) "" (empty $isOffline)) }}
+{{- $args := list "hook" "check" $name (print "--replicas=" (ternary $replicas (add $replicas (len $leaving)) (empty $isOffline)))
+  (print "--volumes=" (include "ringkv.claimName" .)) }}
+{{- if not (and $isOffline (has "tls" $allowed)) }}{{ $args = append $args (print "--tls-secret=" $tlsSecret) }}{{ end }}
 {{- $names := list $name }}
 {{- $rules := list }}
 {{- if $isOffline }}
-{{- $_ := set $variables "KEEP" (include "ringkv.keep" .) }}
-{{- if include "ringkv.usesBackupClaim" . }}{{ $_ = include "ringkv.backupClaim" . | fromYaml | toJson | set $variables "CLAIM" }}{{ end }}
+{{- $args = append $args (print "--keep=" (include "ringkv.keep" .)) }}
+{{- if include "ringkv.usesBackupClaim" . }}{{ $args = include "ringkv.backupClaim" . | fromYaml | toJson | print "--claim=" | append $args }}{{ end }}
 {{- $rules = list (dict "apiGroups" (list "") "resources" (list "persistentvolumeclaims") "resourceNames" (list (print $name "-backup")) "verbs" (list "create" "patch")) }}
-{{- $_ := set $variables "REPLICAS" (add $replicas (len $leaving)) }}
 {{- if and (ne $name .Release.Name) (not .Values.fullnameOverride) }}
-{{- $_ := set $variables "FORMER_NAME" .Release.Name }}
+{{- $args = append $args (print "--former-name=" .Release.Name) }}
 {{- $names = append $names .Release.Name }}
 {{- end }}
-{{- else if and .Values.tls.enabled .Values.tls.generate }}
-{{- $_ := set $variables "EXPIRY" (mul .Values.tls.days 86400 | add (unixEpoch now)) }}
+{{- else if include "ringkv.isRestoring" . }}
+{{- $args = append $args "--restores" }}
 {{- end }}
 {{- $job := dict "root" . "name" "check" "hooks" (ternary "pre-rollback" "pre-upgrade" (empty $isOffline)) "callsKubernetes" true "retries" 0
-  "variables" $variables "rules" (append $rules (dict "apiGroups" (list "apps") "resources" (list "statefulsets") "resourceNames" $names "verbs" (list "get"))) }}
+  "args" $args "rules" (append $rules (dict "apiGroups" (list "apps") "resources" (list "statefulsets") "resourceNames" $names "verbs" (list "get"))) }}
 {{ include "ringkv.account" $job }}
 ---
 {{ include "ringkv.job" $job }}

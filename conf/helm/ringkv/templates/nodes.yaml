@@ -1,6 +1,7 @@
 {{- define "ringkv.nodePod" -}}
 {{- $name := include "ringkv.prefix" . }}
 {{- $values := include "ringkv.podValues" (list . "nodes") | fromJson }}
+{{- $mountsCa := and .Values.tls.enabled (include "ringkv.hasCa" .) }}
 {{- $scheme := ternary ", scheme: HTTPS" "" .Values.tls.enabled -}}
 metadata:
   {{- include "ringkv.podMetadata" (list $values (dict "app" $name)) | nindent 2 }}
@@ -40,15 +41,8 @@ spec:
         {{- if .Values.redis.enabled }}
         - --resp-port={{ .Values.redis.port }}
         {{- end }}
-        {{- if .Values.tls.enabled }}
-        - --tls-ca-file=$(RINGKV_TLS_CA)
-        - --tls-cert-file=$(RINGKV_TLS_CERT)
-        - --tls-key-file=$(RINGKV_TLS_KEY)
-        {{- end }}
-        {{- range $key, $value := .Values.settings }}
-        {{- /* Go would print a large number with an exponent. */}}
-        {{- $text := ternary $value (toJson $value) (kindIs "string" $value) }}
-        {{- printf "--%s=%s" (replace "." "-" $key) $text | list | toYaml | nindent 8 }}
+        {{- range $flag, $value := include "ringkv.settings" . | fromJson }}
+        {{- printf "--%s=%s" $flag $value | list | toYaml | nindent 8 }}
         {{- end }}
       env:
         - name: POD
@@ -81,8 +75,15 @@ spec:
       volumeMounts:
         - {name: {{ include "ringkv.claimName" . }}, mountPath: /var/lib/ringkv}
         {{- include "ringkv.mounts" . | nindent 8 }}
+        {{- if $mountsCa }}
+        - {name: tls-ca, mountPath: /etc/ringkv/ca, readOnly: true}
+        {{- end }}
   volumes:
     {{- include "ringkv.volumes" (list . "member") | nindent 4 }}
+    {{- if $mountsCa }}
+    - name: tls-ca
+      secret: {secretName: {{ $name }}-ca, defaultMode: 0440}
+    {{- end }}
 {{- end }}
 
 {{/* Changes with everything that `helm upgrade --wait` has to wait for, and with each revision of a release. */}}

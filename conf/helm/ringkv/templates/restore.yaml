@@ -49,7 +49,8 @@ retries an installation keeps the job and waits for it.
 {{- /* It is no hook, because Argo CD and `helm install --wait` run those only once the pods are ready, which wait for the restore. */}}
 {{ include "ringkv.job" (dict "root" . "name" "restore" "mountsBackup" true) }}
 {{- if not $isOffline }}
-{{- $job := dict "root" . "name" "restored" "hooks" "post-install,post-upgrade" "callsKubernetes" true "rules" (list (dict "apiGroups" (list "batch")
+{{- $job := dict "root" . "name" "restored" "hooks" "post-install,post-upgrade" "callsKubernetes" true
+  "args" (list "hook" "restored" (include "ringkv.prefix" .)) "rules" (list (dict "apiGroups" (list "batch")
   "resources" (list "jobs") "resourceNames" (list (print (include "ringkv.prefix" .) "-restore")) "verbs" (list "get"))) }}
 ---
 {{ include "ringkv.account" $job }}

@@ -63,14 +63,14 @@ final class HelmChartIT {
 
         assertThat(KubernetesManifestTest.containers(rendered))
                 .map(CommandLine::getCommandName)
-                .containsExactly("updater", "node", "bootstrap");
+                .containsExactly("updater", "node", "bootstrap", "check");
     }
 
     @Test
     void theCommandLineAcceptsTheArgumentsOfTheBackup() throws Exception {
         assertThat(KubernetesManifestTest.containers(helm(0, TEMPLATE + "--set tls.generate=false")))
                 .map(CommandLine::getCommandName)
-                .containsExactlyInAnyOrder("updater", "node", "follow");
+                .containsExactlyInAnyOrder("updater", "node", "follow", "check");
     }
 
     /** Argo CD runs the hook post-install only when the pods are ready, and every render is an installation. */
@@ -113,21 +113,54 @@ final class HelmChartIT {
                 .doesNotHaveDuplicates();
     }
 
-    /** A job's script is process 1 of its container, which gets only the signals that it handles. */
     @Test
-    void theScaleInJobEndsOnSigtermWhileACommandRuns() throws Exception {
-        String job = helm(0, TEMPLATE + "-s templates/scale-in.yaml --set decommission={ringkv-3}");
-        String script = job.split("- \\|\n| +env:\n", 3)[1];
-        Process bash =
-                new ProcessBuilder("bash", "-c", "ringkv() { echo started >&2; sleep 600; };\n" + script).start();
-        assertThat(bash.errorReader().readLine()).isEqualTo("started");
+    void theCommandLineAcceptsTheArgumentsOfTheHooks() throws Exception {
+        assertThat(KubernetesManifestTest.containers(helm(0, TEMPLATE + "--set decommission={ringkv-3}")))
+                .map(CommandLine::getCommandName)
+                .containsExactlyInAnyOrder("updater", "node", "follow", "check", "issue", "drain", "remove");
+    }
 
-        bash.toHandle().destroy();
+    @Test
+    void onlyTheNodesGetTheKeyOfTheCaAndTheyRequireUsersFromTheStart() throws Exception {
+        assertThat(objects("--set decommission={ringkv-3}", "secretName: ringkv-ca"))
+                .singleElement()
+                .asString()
+                .contains("kind: StatefulSet", "--key=/etc/ringkv/ca/tls.key", "--auth-mode=required")
+                .contains("--auth-first-admins=ringkv-admin,ringkv-backup", "--auth-first-users=ringkv-prometheus");
+    }
 
-        assertThat(bash.errorReader().lines())
-                .as("the stream ends with the command")
-                .isEmpty();
-        assertThat(bash.waitFor()).isEqualTo(143);
+    @Test
+    void allClientsOfRingKvSignInWithAGivenKey() throws Exception {
+        String values = "--set tls.keySecret=ours,decommission={ringkv-3}";
+
+        assertThat(objects(values, "secretName"))
+                .hasSize(4)
+                .allSatisfy(pod -> assertThat(pod)
+                        .containsOnlyOnce("secretName")
+                        .contains("secretName: \"ours\"", "RINGKV_KEY")
+                        .doesNotContain("RINGKV_TLS"));
+        assertThat(objects(values, "ringkv-issuer")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            {tls: {enabled: false}, auth: {enabled: false}, settings: {tls.mode: off}}   | --tls-mode=off
+            {tls: {enabled: false}, auth: {enabled: false}, settings: {tls.mode: "off"}} | --tls-mode=off
+            {auth: {enabled: false}, settings: {auth.mode: optional}}                    | --auth-mode=optional
+            {auth: {enabled: false}, settings: {tls.mode: allow}}                        | --tls-mode=allow
+            """)
+    void aWrittenSettingLeavesTheClusterOpen(String values, String flag, @TempDir Path directory) throws Exception {
+        Path file = Files.writeString(directory.resolve("values.yaml"), values);
+
+        assertThat(helm(0, TEMPLATE + "-f " + file)).contains(flag).doesNotContain("--auth-mode=required");
+    }
+
+    @Test
+    void anOpenClusterNeedsADecisionAndGetsBothWays() throws Exception {
+        assertThat(helm(1, TEMPLATE + "--set auth.enabled=false,tls.enabled=false"))
+                .contains("settings.tls\\.mode=off", "tls.enabled=true");
+        assertThat(helm(1, TEMPLATE + "--set auth.enabled=false"))
+                .contains("settings.auth\\.mode=optional", "auth.enabled=true");
     }
 
     /** Argo CD and Flux prune what is no longer rendered, and replace by force what they apply. */
@@ -156,7 +189,7 @@ final class HelmChartIT {
     void neitherFluxNorTheCheckCreatesAClaimThatNoPodUses() throws Exception {
         String objects = helm(0, TEMPLATE + "--set backup.enabled=false");
 
-        assertThat(objects).contains("kustomize.toolkit.fluxcd.io/ssa: Ignore", "{name: CLAIM, value: \"\"}");
+        assertThat(objects).contains("kustomize.toolkit.fluxcd.io/ssa: Ignore").doesNotContain("--claim");
     }
 
     /** Helm takes a StatefulSet with OnDelete as ready at once, and waits only for a deployment that has changed. */
@@ -174,10 +207,10 @@ final class HelmChartIT {
         String values = "podLabels.team=a,podAnnotations.note=b,tolerations[0].key=c,priorityClassName=d,"
                 + "serviceAccountName=e,podSecurityContext.runAsUser=1000680000,"
                 + "containerSecurityContext.runAsGroup=77,extraEnv[0].name=F,resources.limits.cpu=7,"
-                + "toolResources.limits.cpu=7,updaterResources.limits.cpu=7,scriptResources.limits.cpu=7";
+                + "toolResources.limits.cpu=7,updaterResources.limits.cpu=7";
 
         assertThat(objects("--set " + values + ",decommission={ringkv-3}", "containers:"))
-                .hasSize(8)
+                .hasSize(7)
                 .allSatisfy(pod -> assertThat(pod.replaceAll("[\" ]", ""))
                         .contains("team:a", "note:b", "key:c", "priorityClassName:d", "serviceAccountName:e")
                         .contains("runAsUser:1000680000", "runAsGroup:77", "name:F", "cpu:7")
@@ -242,7 +275,8 @@ final class HelmChartIT {
         "replicas=2, replicas",
         "decommission={ringkv-1}, must name the nodes from ringkv-3 upwards",
         "tls.enable=false, enable",
-        "tls.enabled=false, auth.enabled needs tls.enabled",
+        "'tls.enabled=false,settings.tls\\.mode=off', auth.enabled needs tls.enabled",
+        "settings.tls\\.mode=off, but tls.enabled is true",
         "restore.directory=archive, needs backup.enabled=false"
     })
     void refusesValuesThatCannotWork(String value, String message) throws Exception {
