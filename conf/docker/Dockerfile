@@ -14,7 +14,7 @@ RUN mkdir -p /usr/share/man/man1 \
     && jlink --output /opt/java --compress zip-6 --no-header-files --no-man-pages --exclude-files '**.debuginfo' --add-modules \
        java.instrument,java.logging,java.naming,java.scripting,java.sql,java.net.http,jdk.charsets,jdk.httpserver,jdk.jcmd,jdk.management.agent,jdk.management.jfr,jdk.naming.dns,jdk.net,jdk.unsupported,jdk.zipfs
 
-# The user gets a fixed id, so that volumes stay usable with later images. The chart calls Kubernetes with openssl.
+# The user gets a fixed id, so that volumes stay usable with later images. The health check of compose.yaml uses openssl.
 FROM $BASE AS runtime
 RUN groupadd --gid 10001 ringkv \
     && useradd --no-log-init --uid 10001 --gid ringkv --home-dir /var/lib/ringkv ringkv \
@@ -37,10 +37,11 @@ RUN --mount=type=bind,target=/package \
     && XDG_CACHE_HOME=/var/cache RINGKV_CLASS_DATA=make ringkv version \
     && ls /var/cache/ringkv/cds/*/*.jsa /var/cache/ringkv/cds/*/*.aot \
     && rm /var/cache/ringkv/cds/*/*.client* \
-    && install -d -o ringkv -g root -m 0770 /var/lib/ringkv
+    && install -d -o ringkv -g root -m 0770 /var/lib/ringkv /var/lib/ringkv/keys
 
 # A published port does not lead to the container's loopback.
 ENV RINGKV_DEFAULT_LISTEN_HOST=0.0.0.0
+ENV RINGKV_DEFAULT_KEY=/etc/ringkv/cluster.key,/var/lib/ringkv/keys/cluster.key
 USER 10001:10001
 WORKDIR /var/lib/ringkv
 VOLUME /var/lib/ringkv
