@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.testing.distribution.UnpackedPackage.Finished;
 import io.ringkv.testing.process.ClusterPorts;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Debian package, unpacked. Of its maintainer scripts only the trigger runs here. */
+/** The Debian package, unpacked. Of its maintainer scripts only the trigger and {@code preinst} run here. */
 @Tag("system")
 final class DebianPackageIT {
     @SuppressWarnings("NullAway.Init") // set before all tests
@@ -84,21 +85,56 @@ final class DebianPackageIT {
         assertThat(finished.exitCode()).as(finished.output()).isZero();
     }
 
+    /** {@link PackageUpgradeTest} has the other cases. */
     @Test
-    void eachUnitStartsItsProcessWithThePackagedConfigurationAndChangesNoInstalledFile() throws Exception {
+    void anUpgradeStopsForAnOpenNodeOf07(@TempDir Path root) throws Exception {
+        Files.createFile(Files.createDirectories(root.resolve("var/lib/ringkv/node")).resolve("identity"));
+
+        Finished finished = installed.run("../root/DEBIAN/preinst upgrade 0.7.0", Map.of("DPKG_ROOT", root.toString()));
+
+        assertThat(finished.exitCode()).as(finished.output()).isEqualTo(1);
+        assertThat(finished.output()).contains("tls.mode: off", "ringkv init");
+    }
+
+    @Test
+    void aNodeOfItsOwnCreatesAKeyWithWhichTheCommandLineSignsIn(@TempDir Path root) throws Exception {
+        Finished finished = installed.run("""
+                ringkv node --data %1$s/node --base-port %2$d >%1$s/log 2>&1 &
+                trap 'kill $!; wait $!' EXIT
+                until grep -qi '^node' %1$s/log || ! kill -0 $! || [ $SECONDS -gt 120 ]; do sleep 0.1; done
+                cat %1$s/log
+                export RINGKV_ENDPOINTS=127.0.0.1:%2$d
+                ringkv status --wait ready && ! ringkv get a --tls-ca %1$s/var/lib/ringkv/keys/ca.crt
+                """.formatted(root, ClusterPorts.freeBase("127.0.0.1")), defaultKey("node", root));
+
+        assertThat(finished.exitCode()).as(finished.output()).isZero();
+        assertThat(finished.output()).contains("event=cluster-key-created", "UNAUTHENTICATED");
+    }
+
+    /** The variable of a service's unit, with its files moved below another root. */
+    private static Map<String, String> defaultKey(String kind, Path root) throws IOException {
+        String files = unitValue(kind, "Environment=RINGKV_DEFAULT_KEY=");
+        return Map.of("RINGKV_DEFAULT_KEY", root + files.replace(",", "," + root));
+    }
+
+    private static String unitValue(String kind, String prefix) throws IOException {
+        return Files.readAllLines(installed.root.resolve("lib/systemd/system/ringkv-" + kind + ".service")).stream()
+                .filter(line -> line.startsWith(prefix))
+                .findFirst()
+                .orElseThrow()
+                .substring(prefix.length());
+    }
+
+    @Test
+    void eachUnitStartsItsProcessWithThePackagedConfigurationAndChangesNoInstalledFile(@TempDir Path root) throws Exception {
+        Finished key = installed.run("ringkv init --dir " + root.resolve("etc/ringkv"), Map.of());
+        assertThat(key.exitCode()).as(key.output()).isZero();
         Map<Path, FileTime> before = installed.changeTimes();
         for (String kind : List.of("node", "server", "manager")) {
             assertThat(installed.root.resolve("etc/ringkv/" + kind + ".yaml"))
                     .content()
                     .contains("\ndata: /var/lib/ringkv/" + kind + "\n");
-            String command =
-                    Files.readAllLines(installed.root.resolve("lib/systemd/system/ringkv-" + kind + ".service"))
-                            .stream()
-                            .filter(line -> line.startsWith("ExecStart="))
-                            .findFirst()
-                            .orElseThrow()
-                            .replace("ExecStart=/", "../root/")
-                            .replace(" /", " ../root/");
+            String command = "../root" + unitValue(kind, "ExecStart=").replace(" /", " ../root/");
 
             // The process reports its address when it has installed its handler of SIGTERM.
             Finished finished =
@@ -107,10 +143,10 @@ final class DebianPackageIT {
                     trap 'kill -9 $! 2>/dev/null' EXIT
                     until grep -qi '^%2$s' %2$s.log || ! kill -0 $! || [ $SECONDS -gt 120 ]; do sleep 0.1; done
                     kill $!; wait $!; code=$?; cat %2$s.log; exit $code
-                    """.formatted(command, kind, ClusterPorts.freeBase("127.0.0.1")), Map.of());
+                    """.formatted(command, kind, ClusterPorts.freeBase("127.0.0.1")), defaultKey(kind, root));
 
             assertThat(finished.exitCode()).as(finished.output()).isZero();
-            assertThat(finished.output()).contains("shutting down gracefully");
+            assertThat(finished.output()).contains("event=tls-enabled", "shutting down gracefully");
         }
         assertThat(installed.changeTimes()).isEqualTo(before);
     }
