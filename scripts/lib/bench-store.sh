@@ -95,7 +95,7 @@ server() { # its number
         REDIS) export RINGKV_RESP_PORT=+4 ;;
         ETCD) export RINGKV_ETCD_PORT=+5 RINGKV_ETCD_KEYSPACE_PORTS=tenant=+8 ;;
         ETCD_BALANCED) export RINGKV_ETCD_PORT=+5 ;;
-        *TLS) export RINGKV_TLS_{CA_FILE="$BENCH_DIR/tls/ca.crt",CERT_FILE="$BENCH_DIR/tls/member.crt",KEY_FILE="$BENCH_DIR/tls/member.key"} ;;
+        *TLS) export RINGKV_KEY=$BENCH_DIR/tls/cluster.key ;;
       esac
       # The launcher divides the memory among the processes that share the machine.
       export RINGKV_HOME=$home RINGKV_CLUSTER_PROCESSES=${RINGKV_CLUSTER_PROCESSES:-$BENCH_SERVERS}
@@ -135,18 +135,20 @@ ringkv() { # arguments
   local -x RINGKV_TLS_CA=off RINGKV_ENDPOINTS
   RINGKV_ENDPOINTS=$(endpoints)
   [[ $BENCH_CLIENT != *TLS ]] \
-    || local -x RINGKV_TLS_CA=$BENCH_DIR/tls/ca.crt RINGKV_TLS_CERT=$BENCH_DIR/tls/client.crt RINGKV_TLS_KEY=$BENCH_DIR/tls/client.key
+    || local -x RINGKV_TLS_CA=$BENCH_DIR/tls/ca.crt RINGKV_TLS_CERT=$BENCH_DIR/tls/cluster.key RINGKV_TLS_KEY=$BENCH_DIR/tls/cluster.key
   RINGKV_HOME=$home "$home/bin/ringkv" "$@"
 }
 
 # What needs a running cluster of RingKV.
 configure() {
+  ringkv status --wait ready --timeout 5m >/dev/null
   case "$BENCH_CLIENT" in
     ETCD) ringkv keyspace set default --quota 64GiB ;;
     *TLS)
-      ringkv user add admin --role admin --no-password --certificate
-      for _ in 1 2 3 4 5; do ! ringkv auth enable || return 0; done # refused until every server has stored the user
-      return 1
+      ringkv role add app
+      ringkv role grant app readwrite --all-keys
+      ringkv user add app --role app --no-password
+      ringkv user token app bench >"$BENCH_DIR/tls/token"
       ;;
   esac
 }
@@ -164,7 +166,7 @@ add_tenants() {
 case "$command" in
   install | server | ringkv | configure) "$command" "$@" ;;
   prepare)
-    [[ $BENCH_CLIENT != *TLS ]] || RINGKV_HOME=$home "$home/bin/ringkv" tls init --dir "$BENCH_DIR/tls" --hosts 127.0.0.1,localhost --quiet
+    [[ $BENCH_CLIENT != *TLS ]] || RINGKV_HOME=$home "$home/bin/ringkv" init --dir "$BENCH_DIR/tls" >/dev/null
     ;;
   generator) choose_java; exec "${java[@]}" io.ringkv.bench.Generator "$@" ;;
   add-tenants) add_tenants ;;

@@ -4,6 +4,7 @@ import io.ringkv.cli.bench.BenchData;
 import io.ringkv.cli.bench.Target;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
+import io.ringkv.client.Credentials;
 import io.ringkv.client.DistributedLock;
 import io.ringkv.client.Lease;
 import io.ringkv.client.LockOptions;
@@ -15,6 +16,9 @@ import io.ringkv.client.Watch;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.shardmap.ShardMap;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -40,12 +44,17 @@ final class RingKvTarget implements FeatureTarget {
         this.plain = Target.of(client);
     }
 
-    /** @param certificates the directory that {@code ringkv tls init} has written, or null for plaintext */
-    static Target connect(String endpoints, @Nullable Path certificates) {
+    /** @param secrets a directory with {@code ca.crt} and {@code token}, or null for plaintext */
+    static Target connect(String endpoints, @Nullable Path secrets) {
         ClientOptions.Builder options = ClientOptions.builder().endpoints(endpoints);
-        if (certificates != null) {
-            options.tls(TlsOptions.trusting(certificates.resolve("ca.crt"))
-                    .withCertificate(certificates.resolve("client.crt"), certificates.resolve("client.key")));
+        if (secrets != null) {
+            try {
+                options.tls(TlsOptions.trusting(secrets.resolve("ca.crt")))
+                        .credentials(Credentials.token(
+                                Files.readString(secrets.resolve("token")).strip()));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
         }
         return new RingKvTarget(RingKvClient.connect(options.build()));
     }

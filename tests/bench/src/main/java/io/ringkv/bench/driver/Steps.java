@@ -60,10 +60,10 @@ final class Steps {
     Figures load(List<Step> steps) throws Exception {
         List<Operation> operations = steps.stream().map(Step::operation).toList();
         cluster.startAll();
-        cluster.connect();
         if (cluster.store().isRingKv()) {
             cluster.run("configure");
         }
+        cluster.connect();
         if (operations.contains(Operation.DISK)) {
             var unused = sampler.scheduleWithFixedDelay(this::sampleDisk, 0, DISK_SAMPLE_SECONDS, TimeUnit.SECONDS);
         }

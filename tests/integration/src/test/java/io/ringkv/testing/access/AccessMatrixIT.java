@@ -278,6 +278,7 @@ final class AccessMatrixIT {
             "servers",
             "updater",
             "hook",
+            "init",
             "lab",
             "bench",
             "overload",
