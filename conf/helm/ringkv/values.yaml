@@ -44,7 +44,7 @@ tls:
   generate: true
   # Instead of both: a secret with the cluster.key of `ringkv init`. The nodes, the backup and the jobs use it.
   keySecret: ""
-  # The lifetime of the certificate that each node issues for itself, and renews while it runs.
+  # The lifetime of the certificate that each node issues for itself, and renews while it runs. More than 3650 counts as 3650.
   days: 365
   # Further DNS names under which clients reach the nodes.
   extraHosts: []

@@ -41,9 +41,11 @@
 {{- fail "The setting tls.mode is off, but tls.enabled is true. Change one of them; see docs/operate/kubernetes.md#secure-an-open-cluster" }}
 {{- else if and .Values.auth.enabled (not $tls.enabled) }}
 {{- fail "auth.enabled needs tls.enabled, because the chart's users sign in by certificate" }}
+{{- else if and .Values.auth.enabled (or (has $mode (list "allow" "prefer")) (eq (get $settings "auth-mode") "optional")) }}
+{{- fail "auth.enabled is true, but the setting tls.mode or auth.mode would leave the cluster open. Nothing was changed. To require users, add --set 'settings.tls\\.mode=require,settings.auth\\.mode=required'. While a cluster moves to TLS, set auth.enabled=false; see docs/operate/kubernetes.md#secure-an-open-cluster" }}
 {{- else if and $tls.enabled (not .Values.auth.enabled) (not (has $mode (list "allow" "prefer")))
   (not (has (get $settings "auth-mode") (list "optional" "required"))) }}
-{{- fail "With auth.enabled=false, every client can read and change everything, despite TLS. Nothing was changed. To leave authentication as it is, add --set 'settings.auth\\.mode=optional'. To require users, set auth.enabled=true,allowChanges={auth}" }}
+{{- fail "With auth.enabled=false, every client can read and change everything despite TLS, unless you have run ringkv auth enable. Nothing was changed. To leave authentication as it is, add --set 'settings.auth\\.mode=optional'. To require users, set auth.enabled=true,allowChanges={auth}" }}
 {{- end }}
 
 {{- if $tls.enabled }}
@@ -58,9 +60,13 @@
 {{- $_ := merge $own (dict "key" "/etc/ringkv/ca/tls.key" "tls-member-ca-file" "/etc/ringkv/ca/tls.crt") }}
 {{- end }}
 {{- if or $tls.keySecret $tls.generate }}
-{{- $_ := merge $own (dict "tls-hosts" (include "ringkv.hosts" (list . "$(NAMESPACE)")) "tls-lifetime" (printf "%dd" (int $tls.days))) }}
+{{- $_ := merge $own (dict "tls-hosts" (include "ringkv.hosts" (list . "$(NAMESPACE)")) "tls-lifetime" (printf "%dd" (min 3650 $tls.days))) }}
 {{- else }}
 {{- $_ := merge $own (dict "tls-ca-file" "$(RINGKV_TLS_CA)" "tls-cert-file" "$(RINGKV_TLS_CERT)" "tls-key-file" "$(RINGKV_TLS_KEY)") }}
+{{- end }}
+{{- /* The chart's jobs and services depend on its own entries in these lists. */}}
+{{- range list "tls-hosts" "auth-first-admins" "auth-first-users" }}
+{{- if and (get $own .) (get $settings .) }}{{ $_ := set $settings . (print (get $own .) "," (get $settings .)) }}{{ end }}
 {{- end }}
 {{- $_ := merge $settings $own }}
 {{- end }}

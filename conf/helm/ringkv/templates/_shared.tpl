@@ -32,7 +32,7 @@ its own objects, which by Helm's convention it does if the release's name contai
 {{- end }}
 {{- /* The charts before 0.7 set no such annotation. Their nodes cannot be replaced one at a time. */}}
 {{- if and $live (not (dig "metadata" "annotations" "ringkv.io/rollout" "" $live)) }}
-{{- fail (printf "The StatefulSet %[1]s is from a chart before 0.7, so all its nodes must stop before this upgrade. Nothing was changed. Take a backup, run kubectl delete statefulset/%[1]s --cascade foreground, which keeps the volumes, and upgrade with fullnameOverride=%[1]s; see docs/operate/kubernetes.md#from-older-data-or-an-older-chart" $live.metadata.name) }}
+{{- fail (printf "The StatefulSet %[1]s is from a chart before 0.7, so all its nodes must stop before this upgrade. Nothing was changed. Take a backup, run kubectl delete statefulset/%[1]s --cascade=foreground, which keeps the volumes, and upgrade with fullnameOverride=%[1]s; see docs/operate/kubernetes.md#from-older-data-or-an-older-chart" $live.metadata.name) }}
 {{- end }}
 {{- toJson $live }}
 {{- end }}

@@ -34,7 +34,7 @@ data:
   tls.crt: {{ b64enc $ca.Cert }}
   tls.key: {{ b64enc $ca.Key }}
 {{- if .Values.tls.enabled }}
-{{- $certificates := dict "member" (genSignedCert "ringkv-member" (list "127.0.0.1") (splitList "," $hosts) $days $ca) }}
+{{- $certificates := dict "member" (genSignedCert "ringkv-member" (list "127.0.0.1") (splitList "," $hosts | concat list) $days $ca) }}
 {{- range list "admin" "backup" "prometheus" }}
 {{- $_ := set $certificates . (genSignedCert (print $name "-" .) nil nil $days $ca) }}
 {{- end }}

@@ -172,6 +172,7 @@ public final class Gateway implements AutoCloseable {
     public OriginCheck origins() {
         List<String> hosts = new ArrayList<>(config.allowedHosts());
         hosts.addAll(List.of(owner.listenHost, owner.address.host()));
+        hosts.addAll(owner.tls.hosts());
         return new OriginCheck(hosts);
     }
 

@@ -100,7 +100,8 @@ final class CheckCommand extends KubernetesHook {
             throw refusal("This revision would give the nodes other volumes. Set storage.name=" + mounted);
         }
         if (restores && !nodes.is("true", "metadata", "annotations", "ringkv.io/restoring")) {
-            throw refusal("This revision would stop the backup, and start a restore that has ended. Choose a later one");
+            throw refusal(
+                    "This revision would stop the backup, and start a restore that has ended. Choose a later one");
         }
     }
 

@@ -51,7 +51,7 @@ public interface Kubernetes {
             return KubernetesObject.parse(name, body);
         }
 
-        /** @param action continues the sentence "Cannot" */
+        /** Throws unless the call has succeeded; {@code action} continues the sentence "Cannot". */
         public void requireSuccess(String action) throws IOException {
             if (!isSuccess()) {
                 throw new IOException("Cannot " + action + ": " + refusal());

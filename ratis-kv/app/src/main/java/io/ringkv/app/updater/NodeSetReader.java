@@ -27,7 +27,8 @@ final class NodeSetReader {
     }
 
     NodeSet set() throws IOException, InterruptedException {
-        KubernetesObject set = kubernetes.get("apis/apps/v1", "statefulsets/" + name).object(name);
+        KubernetesObject set =
+                kubernetes.get("apis/apps/v1", "statefulsets/" + name).object(name);
         // Helm applies the updater before the StatefulSet, whose former state must not count as a finished upgrade.
         if (rollout != null && !set.is(rollout, "metadata", "annotations", "ringkv.io/rollout")) {
             throw new IOException("The StatefulSet " + name + " is not of this updater's rollout " + rollout);

@@ -62,8 +62,8 @@ final class Updater {
     private Progress replace(NodePod pod, String method, String subresource, Map<String, Object> body)
             throws InterruptedException {
         try {
-            Kubernetes.Reply reply =
-                    kubernetes.call(method, "api/v1", "pods/" + pod.name() + subresource, Kubernetes.JSON, JsonTree.compact(body));
+            Kubernetes.Reply reply = kubernetes.call(
+                    method, "api/v1", "pods/" + pod.name() + subresource, Kubernetes.JSON, JsonTree.compact(body));
             return new Progress(
                     false,
                     reply.isSuccess()

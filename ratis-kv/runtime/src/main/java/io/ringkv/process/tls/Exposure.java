@@ -47,7 +47,7 @@ public final class Exposure {
             throw Undecided.refusal(
                     "This process has a key, but its cluster has run without one, and would not hear it",
                     "To move the cluster to TLS while it serves, set tls.mode to allow. If you restart all its"
-                            + " processes at once, set it to require");
+                            + " processes at once, set it to require. To keep the cluster open, set tls.mode to off");
         }
         if (tls.key() == null && hasServedWithoutUsers(directory)) {
             throw Undecided.refusal(

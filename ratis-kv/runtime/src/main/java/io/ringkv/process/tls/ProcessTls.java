@@ -267,6 +267,12 @@ public final class ProcessTls {
         return files == null ? null : () -> contexts().members;
     }
 
+    /** The names that the operator has added to the certificate of this process. */
+    public List<String> hosts() {
+        KeyConfig key = config.key();
+        return key == null ? List.of() : key.hosts();
+    }
+
     public TlsMode mode() {
         return config.mode();
     }

@@ -196,7 +196,8 @@ final class ClusterKeyIT {
 
     @Test
     void aCertificateForOneKeyspaceIsNotThatOfTheClustersAdmin() throws IOException {
-        NodeProcess node = nodes.start("n1", Map.of("key", key.toString(), "etcd.port", "0"));
+        NodeProcess node =
+                nodes.start("n1", Map.of("key", key.toString(), "etcd.port", "0", "tls.hosts", "lb.example.com"));
         awaitAuthentication(node);
         run(0, "tls issue --user admin --name bound --keyspace-id 5f0c9a7e31b2d483 --dir " + key.getParent());
         Path bound = Files.writeString(
@@ -205,7 +206,7 @@ final class ClusterKeyIT {
 
         Map<String, String> ports = node.server().gateway().addresses();
         Map.of(
-                        "http", "GET /v1/status HTTP/1.0\r\n\r\n",
+                        "http", "GET /v1/status HTTP/1.0\r\nHost: lb.example.com\r\n\r\n",
                         "etcd", "POST /v3/kv/put HTTP/1.0\r\nContent-Length: 14\r\n\r\n{\"key\":\"aw==\"}")
                 .forEach((port, request) -> {
                     assertThat(firstLine(ports.get(port), admin, request)).contains(" 200 ");

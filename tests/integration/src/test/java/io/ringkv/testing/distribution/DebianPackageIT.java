@@ -88,7 +88,8 @@ final class DebianPackageIT {
     /** {@link PackageUpgradeTest} has the other cases. */
     @Test
     void anUpgradeStopsForAnOpenNodeOf07(@TempDir Path root) throws Exception {
-        Files.createFile(Files.createDirectories(root.resolve("var/lib/ringkv/node")).resolve("identity"));
+        Files.createFile(
+                Files.createDirectories(root.resolve("var/lib/ringkv/node")).resolve("identity"));
 
         Finished finished = installed.run("../root/DEBIAN/preinst upgrade 0.7.0", Map.of("DPKG_ROOT", root.toString()));
 
@@ -98,7 +99,8 @@ final class DebianPackageIT {
 
     @Test
     void aNodeOfItsOwnCreatesAKeyWithWhichTheCommandLineSignsIn(@TempDir Path root) throws Exception {
-        Finished finished = installed.run("""
+        Finished finished =
+                installed.run("""
                 ringkv node --data %1$s/node --base-port %2$d >%1$s/log 2>&1 &
                 trap 'kill $!; wait $!' EXIT
                 until grep -qi '^node' %1$s/log || ! kill -0 $! || [ $SECONDS -gt 120 ]; do sleep 0.1; done
@@ -126,7 +128,8 @@ final class DebianPackageIT {
     }
 
     @Test
-    void eachUnitStartsItsProcessWithThePackagedConfigurationAndChangesNoInstalledFile(@TempDir Path root) throws Exception {
+    void eachUnitStartsItsProcessWithThePackagedConfigurationAndChangesNoInstalledFile(@TempDir Path root)
+            throws Exception {
         Finished key = installed.run("ringkv init --dir " + root.resolve("etc/ringkv"), Map.of());
         assertThat(key.exitCode()).as(key.output()).isZero();
         Map<Path, FileTime> before = installed.changeTimes();
@@ -137,8 +140,8 @@ final class DebianPackageIT {
             String command = "../root" + unitValue(kind, "ExecStart=").replace(" /", " ../root/");
 
             // The process reports its address when it has installed its handler of SIGTERM.
-            Finished finished =
-                    installed.run("""
+            Finished finished = installed.run(
+                    """
                     %1$s --data %2$s --base-port 0 --join 127.0.0.1:%3$d >%2$s.log 2>&1 &
                     trap 'kill -9 $! 2>/dev/null' EXIT
                     until grep -qi '^%2$s' %2$s.log || ! kill -0 $! || [ $SECONDS -gt 120 ]; do sleep 0.1; done

@@ -163,6 +163,21 @@ final class HelmChartIT {
                 .contains("settings.auth\\.mode=optional", "auth.enabled=true");
     }
 
+    @ParameterizedTest
+    @CsvSource({"auth\\.mode=optional", "tls\\.mode=allow", "tls\\.mode=prefer"})
+    void noSettingLeavesTheClusterOpenDespiteAuthEnabled(String setting) throws Exception {
+        assertThat(helm(1, TEMPLATE + "--set settings." + setting)).contains("would leave the cluster open");
+    }
+
+    @Test
+    void settingsAddToTheHostsAndAdminsOfTheChart() throws Exception {
+        assertThat(helm(
+                        0,
+                        TEMPLATE + "--set settings.tls\\.hosts=lb.example.com,settings.auth\\.first-admins=ann,"
+                                + "tls.days=9000"))
+                .contains(".svc.cluster.local,lb.example.com", "-backup,ann", "--tls-lifetime=3650d");
+    }
+
     /** Argo CD and Flux prune what is no longer rendered, and replace by force what they apply. */
     @Test
     void noControllerDeletesTheVolumeOfTheBackup() throws Exception {
