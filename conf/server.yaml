@@ -596,8 +596,8 @@
 #auth.mode: auto
 
 # Admins who sign in by certificate. The cluster adds them before it enables authentication by
-# itself. The default does not apply if tls.member-names is set, because such a CA may sign for
-# others.
+# itself. The default applies only if RingKV has created all CAs of clients, and no keyspace has a
+# user of that name, because others might otherwise hold such a certificate.
 # Value: a comma-separated list of: text
 # Environment: RINGKV_AUTH_FIRST_ADMINS
 #auth.first-admins: admin

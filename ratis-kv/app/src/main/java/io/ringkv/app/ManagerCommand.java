@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
             "  ringkv manager --label m1 --data /var/lib/ringkv/m1",
             "  ringkv manager -c conf/manager.yaml -D down-after=10s",
             "  ringkv cluster bootstrap --managers m1:8400,m2:8400,m3:8400",
-            "  ringkv manager --listen-host 10.0.0.4 --join 10.0.0.1:8400 --key cluster.key  # a standby"
+            "  ringkv manager --listen-host m4 --join m1:8400 --key cluster.key  # a standby"
         })
 final class ManagerCommand extends ProcessCommand {
 

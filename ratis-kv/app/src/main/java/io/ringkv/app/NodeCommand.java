@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
             "  ringkv node --data /var/lib/ringkv/node",
             "  ringkv node --data /var/lib/ringkv/node --peers kv1,kv2,kv3 --key cluster.key",
             "  ringkv node --data /var/lib/ringkv/node --join kv1 --key cluster.key",
-            "  ringkv node --data DIR --peers kv1,kv2,kv3 --key cluster.key --restore /backups/monday"
+            "  ringkv node --data DIR --peers kv1,kv2,kv3 --key cluster.key --restore monday"
         })
 final class NodeCommand extends ProcessCommand {
 

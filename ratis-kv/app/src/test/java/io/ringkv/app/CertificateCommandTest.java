@@ -77,7 +77,7 @@ final class CertificateCommandTest {
         assertThat(tls("init --hosts kv1 --user RingKV-Member")).contains("reserved");
         assertThat(tls("issue --user ../alice")).contains("--user is");
         assertThat(tls("issue")).contains("either --user or --hosts");
-        assertThat(tls("issue --user alice")).contains("ca.key does not exist");
+        assertThat(tls("issue --user alice")).contains("ca.crt does not exist");
         assertThat(directory).doesNotExist();
     }
 

@@ -323,8 +323,9 @@ public final class Caller {
             // The user may be about to be added, to be restored, or to reach a process that is joining.
             throw RingKvException.builder(ErrorCode.STARTING)
                     .sentence("This process does not know the cluster's first admin yet, and serves only members")
-                    .advice("That ends once the cluster is formed or restored. To bootstrap it, or to add the first"
-                            + " admin yourself, pass --cluster-key or a member's certificate")
+                    .advice(
+                            "That ends once the cluster is formed or restored; with another CA than RingKV's, only if"
+                                    + " auth.first-admins is set. To bootstrap it, or to add the first admin yourself, pass --cluster-key or a member's certificate")
                     .build();
         }
         if (rights == null && claim.needsHash()) {

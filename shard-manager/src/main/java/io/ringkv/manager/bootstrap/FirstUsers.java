@@ -93,7 +93,11 @@ public final class FirstUsers {
             change(AccessChange.newBuilder().setName(name).setAddUser(user));
             LOG.info("event=first-user-added user={}", name);
         }
-        if (config.requiresAuthentication() && allRequireIt(status)) {
+        boolean hasAdmin = !admins.isEmpty()
+                || rules.users().anyMatch(user -> user.getRolesList().contains(AccessChanges.ADMIN));
+        if (!hasAdmin) {
+            waitsFor("Others may hold a certificate for the name admin. Set auth.first-admins, or add an admin");
+        } else if (config.requiresAuthentication() && allRequireIt(status)) {
             change(AccessChange.newBuilder().setSetEnabled(true));
         }
     }

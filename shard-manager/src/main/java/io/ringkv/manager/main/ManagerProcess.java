@@ -197,6 +197,10 @@ public final class ManagerProcess implements AutoCloseable {
         if (node == null) {
             gateway.heldPorts().open();
         }
+        addFirstUsers();
+    }
+
+    private void addFirstUsers() {
         if (config.tls().addsFirstUsers()) {
             new FirstUsers(config.tls(), raft, gateway::client).start(runtime.newLane());
         }

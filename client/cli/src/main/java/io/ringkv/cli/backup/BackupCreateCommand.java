@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
             "  ringkv backup create /backups/tuesday --base /backups/monday",
             "  ringkv backup create - > monday.zip",
             "  ringkv backup verify /backups/monday",
-            "  ringkv node --data DIR --peers kv1,kv2,kv3 --restore /backups/monday"
+            "  ringkv node --data DIR --restore /backups/monday"
         })
 public final class BackupCreateCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "DIR", description = "A new or empty directory, or - for standard output.")

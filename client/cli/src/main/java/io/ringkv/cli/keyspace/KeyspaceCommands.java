@@ -261,6 +261,13 @@ public final class KeyspaceCommands {
             } else if (!off && UnboundCertificates.isCopy(found)) {
                 warn("The keyspace is a copy, so run this command again after ringkv cluster upgrade.");
             }
+            if (off && confirmsKeyspaces() && lives().admitsUnboundCertificates(found)) {
+                throw RingKvException.builder(ErrorCode.CONDITION_FAILED)
+                        .sentence("Certificates without an id still open keyspace " + name
+                                + ", because its name has had no other owner")
+                        .advice("To shut out a user's certificates, give its clients another user, and delete it")
+                        .build();
+            }
             return found;
         }
     }

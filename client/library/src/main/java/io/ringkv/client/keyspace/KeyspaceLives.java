@@ -326,6 +326,11 @@ public final class KeyspaceLives {
         change(AccessChange.newBuilder().setAcceptCertificates(accepts));
     }
 
+    /** Whether certificates without an id open this keyspace of the name at feature level 8. */
+    public boolean admitsUnboundCertificates(KeyspaceRecord present) {
+        return UnboundCertificates.open(rules(), present);
+    }
+
     /** Replaces the confirmation of the name; one without fields removes it. Needs feature level 8. */
     public void confirm(ConfirmedKeyspace confirmation) {
         change(AccessChange.newBuilder().setConfirmKeyspace(confirmation));

@@ -315,7 +315,7 @@ public enum ErrorCode {
             ExitCode.FORBIDDEN,
             "One side did not accept the other's certificate, or the port does not use TLS.",
             "Check the CA, the dates and host names of the certificates, and the server's log. The command line uses"
-                    + " the key of this machine's package by itself; for a port without TLS, pass --tls-ca off."),
+                    + " the key of this machine's package by itself; pass --tls-ca for another CA, or --tls-ca off for a port without TLS."),
     TLS_REQUIRED(
             831,
             ExitCode.FORBIDDEN,

@@ -7,10 +7,12 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 
@@ -52,19 +54,49 @@ public final class PrivateFiles {
         publish(temporary, file);
     }
 
-    /** Like {@link DurableFiles#publish} for a private file. It takes the group and mode of a file that it replaces. */
+    /**
+     * Like {@link DurableFiles#publish} for a private file. It takes the group and mode of a file that it replaces, and
+     * its owner if this account may give files away.
+     */
     public static void publish(Path temporary, Path file) throws IOException {
         if (hasModes(file) && Files.exists(file)) {
             PosixFileAttributes replaced = Files.readAttributes(file, PosixFileAttributes.class);
             PosixFileAttributeView view = Files.getFileAttributeView(temporary, PosixFileAttributeView.class);
             try {
                 view.setGroup(replaced.group());
+                if (replaced.permissions().contains(PosixFilePermission.GROUP_READ)
+                        && !replaced.permissions().contains(PosixFilePermission.OTHERS_READ)) {
+                    takeAcl(file, temporary);
+                    view.setGroup(replaced.group());
+                }
                 view.setPermissions(replaced.permissions());
+                view.setOwner(replaced.owner());
             } catch (FileSystemException refused) {
-                // The file stays private, because the same mode with another group would admit other readers.
+                // The file stays private unless it has the group, because its mode would admit other readers.
             }
         }
         DurableFiles.publish(temporary, file);
+    }
+
+    /**
+     * The rights of the group in a mode may be the mask of an ACL, and without that ACL they would admit the group.
+     * Java carries a POSIX ACL only to a copy, so this puts the new content into a copy of the old file.
+     */
+    private static void takeAcl(Path file, Path temporary) throws IOException {
+        Path room = Files.createTempDirectory(temporary.toAbsolutePath().getParent(), ".ringkv");
+        Path copy = room.resolve("copy");
+        try {
+            Files.copy(file, copy, StandardCopyOption.COPY_ATTRIBUTES);
+            Files.setPosixFilePermissions(copy, PosixFilePermissions.fromString("rw-------"));
+            try (FileChannel channel = FileChannel.open(copy, StandardOpenOption.WRITE)) {
+                Files.copy(temporary, Channels.newOutputStream(channel.truncate(0)));
+                channel.force(true);
+            }
+            Files.move(copy, temporary, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(copy);
+            Files.delete(room);
+        }
     }
 
     private static FileAttribute<?>[] permissions(Path path, String mode) {

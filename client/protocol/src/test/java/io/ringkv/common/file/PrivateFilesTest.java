@@ -33,7 +33,7 @@ class PrivateFilesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"r--------", "rw-r-----", "rw-rw-r--"})
+    @ValueSource(strings = {"r--------", "r--r-----", "rw-r-----", "rw-rw-r--"})
     void replacedFileKeepsItsMode(String mode, @TempDir Path directory) throws IOException {
         Path file = Files.writeString(directory.resolve("cursor"), "old");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(mode));
@@ -42,6 +42,7 @@ class PrivateFilesTest {
 
         assertThat(file).hasBinaryContent(new byte[] {1});
         assertThat(modeOf(file)).isEqualTo(mode);
+        assertThat(directory.toFile().list()).containsExactly("cursor");
     }
 
     private static String modeOf(Path path) throws IOException {

@@ -116,7 +116,13 @@ public final class UserCopy {
             return false;
         }
         AccessRules own = KeyspaceRules.of(present(), keyspace);
-        return hasUsersOrRoles(own) && own.getUsersList().equals(usersOf(source).getUsersList());
+        if (!hasUsersOrRoles(own)) {
+            return false;
+        }
+        // Users that were kept can look the same. Installing them again is harmless only if nothing differs.
+        AccessRules wanted = usersOf(source);
+        return own.getUsersList().equals(wanted.getUsersList())
+                && own.getRolesList().equals(wanted.getRolesList());
     }
 
     private static boolean hasUsersOrRoles(AccessRules own) {

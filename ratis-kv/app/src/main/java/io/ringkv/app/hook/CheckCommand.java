@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "check",
         description = "Refuse a revision of the chart that would break the running cluster.",
-        footer = {"", "Example:", "  ringkv hook check ringkv --replicas 3 --volumes data --tls-secret ringkv-member"})
+        footer = {"", "Example:", "  ringkv hook check kv --replicas 3 --volumes data --tls-secret kv-member"})
 final class CheckCommand extends KubernetesHook {
     @Option(names = "--replicas", required = true, paramLabel = "N", description = "The most nodes that may run.")
     private int replicas;

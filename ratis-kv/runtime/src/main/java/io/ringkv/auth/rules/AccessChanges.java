@@ -71,7 +71,7 @@ public final class AccessChanges {
 
         private final ErrorCode code;
 
-        private Refused(ErrorCode code, String sentence) {
+        Refused(ErrorCode code, String sentence) {
             super(sentence);
             this.code = code;
         }
@@ -141,23 +141,7 @@ public final class AccessChanges {
                 .clearConfirmedKeyspaces()
                 .addAllConfirmedKeyspaces(changes.confirmed.values())
                 .build();
-        if (after.getEnabled() && !hasAdmin(after)) {
-            throw new Refused(
-                    ErrorCode.SAFETY_REFUSED,
-                    "Authentication would be enabled without an admin who can sign in; first run ringkv user add NAME --role admin");
-        }
-        for (String keyspace : changes.protectedKeyspaces) {
-            String root = KeyspaceNames.rootOf(keyspace);
-            if (!changes.users
-                    .getOrDefault(root, User.getDefaultInstance())
-                    .getRolesList()
-                    .contains(root)) {
-                throw new Refused(
-                        ErrorCode.SAFETY_REFUSED,
-                        "The keyspace " + keyspace
-                                + " would check rights without its user root in the role root; first run etcdctl auth disable");
-            }
-        }
+        Lockouts.refuse(after, changes.protectedKeyspaces, changes.users);
         Policy result = before.with(AccessDelta.newBuilder()
                 .addAllKeyspaces(touched)
                 .setRules(after)

@@ -196,9 +196,11 @@ final class ClusterKeyIT {
 
     @Test
     void aCertificateForOneKeyspaceIsNotThatOfTheClustersAdmin() throws IOException {
-        NodeProcess node =
-                nodes.start("n1", Map.of("key", key.toString(), "etcd.port", "0", "tls.hosts", "lb.example.com"));
+        NodeProcess node = nodes.start(
+                "n1",
+                Map.of("key", key.toString(), "etcd.port", "0", "tls.hosts", "lb.example.com", "start-timeout", "0s"));
         awaitAuthentication(node);
+        run(0, "status --wait ready --cluster-key " + key + " --endpoints " + address(node));
         run(0, "tls issue --user admin --name bound --keyspace-id 5f0c9a7e31b2d483 --dir " + key.getParent());
         Path bound = Files.writeString(
                 key.resolveSibling("bound.pem"),

@@ -16,14 +16,18 @@ import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Shards;
 import io.ringkv.client.keyspace.KeyspaceCalls;
 import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.Role;
 import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.KeyspaceRules;
 import io.ringkv.support.restore.Restore;
+import io.ringkv.support.restore.UserCopy;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.compat.CertificateClient;
@@ -197,6 +201,36 @@ final class FormerTenantsIT extends TenantsWithCertificates {
         run("role grant kube readwrite --all-keys --keyspace mall");
         assertThat(next.all().getCount()).isZero();
         assertThatThrownBy(former::all).hasMessageContaining(OTHER_OWNER);
+    }
+
+    @Test
+    void anInterruptedLoadHasInstalledTheUsersOnlyIfTheRolesAreThoseOfItsSourceToo() {
+        create("twice");
+        AccessRules own = KeyspaceRules.of(
+                cluster.manager(cluster.runningManagers().getFirst())
+                        .state()
+                        .access()
+                        .rules(),
+                "twice");
+        AccessRules wider = own.toBuilder()
+                .addRoles(Role.newBuilder().setName("twice/revoked"))
+                .build();
+        KeyspaceRecord loading = KeyspaceRecord.newBuilder()
+                .setState(KeyspaceRecord.State.LOADING)
+                .build();
+        UserCopy copy =
+                new UserCopy(cluster.client(), Shards.of(cluster.client()).keyspace("twice", PortClient.WAIT), _ -> {});
+
+        assertThat(copy.wasInterrupted(loading, UserCopy.Source.of(own))).isTrue();
+        assertThat(copy.wasInterrupted(loading, UserCopy.Source.of(wider))).isFalse();
+    }
+
+    @Test
+    void certificatesWithoutAnIdCannotBeRefusedForANameWithOneOwner() {
+        create("only");
+
+        assertThat(PortClient.command(cluster, 4, "keyspace accept-certificates only --off"))
+                .contains("still open keyspace only");
     }
 
     @Test
