@@ -31,7 +31,7 @@ public final class OtherCluster {
                 context.errTerminal(),
                 context.connector(),
                 false);
-        Optional<TlsOptions> tls = new TlsFlags().resolve(Map.of(), saved);
+        Optional<TlsOptions> tls = new TlsFlags().resolve(Map.of("RINGKV_DEFAULT_KEY", ""), saved);
         ClientOptions.Builder options = ClientOptions.builder();
         tls.ifPresent(options::tls);
         new CredentialOptions().resolve(bare, saved.credentials(), true).ifPresent(options::credentials);

@@ -37,6 +37,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -138,6 +139,13 @@ public final class KeyspaceCommands {
                         "Take writes again after a promotion, only if the successor will never serve. Watchers list again.")
         private boolean liftsFence;
 
+        private @Nullable RingKvClient client;
+
+        @Override
+        void begin(RingKvClient client, KeyspaceCopy keyspace) {
+            this.client = client;
+        }
+
         @Override
         protected String name() {
             return name;
@@ -168,6 +176,8 @@ public final class KeyspaceCommands {
                                             .setLeastRevision(least))
                             .get();
                 }
+                CertificateNotice.of(Objects.requireNonNull(client), List.of(keyspace.existing()), timeout())
+                        .ifPresent(this::warn);
             }
             return keyspace.existing();
         }
@@ -261,12 +271,14 @@ public final class KeyspaceCommands {
             } else if (!off && UnboundCertificates.isCopy(found)) {
                 warn("The keyspace is a copy, so run this command again after ringkv cluster upgrade.");
             }
-            if (off && confirmsKeyspaces() && lives().admitsUnboundCertificates(found)) {
+            if (off && lives().admitsUnboundCertificates(found)) {
                 throw RingKvException.builder(ErrorCode.CONDITION_FAILED)
                         .sentence("Certificates without an id still open keyspace " + name
                                 + ", because its name has had no other owner")
                         .advice("To shut out a user's certificates, give its clients another user, and delete it")
                         .build();
+            } else if (off && !confirmsKeyspaces()) {
+                warn("Until ringkv cluster upgrade, those that were issued after the last deletion still open it.");
             }
             return found;
         }

@@ -62,20 +62,33 @@ public final class PrivateFiles {
         if (hasModes(file) && Files.exists(file)) {
             PosixFileAttributes replaced = Files.readAttributes(file, PosixFileAttributes.class);
             PosixFileAttributeView view = Files.getFileAttributeView(temporary, PosixFileAttributeView.class);
-            try {
-                view.setGroup(replaced.group());
+            // Without the group, the file stays private, because its mode would admit other readers.
+            if (isPermitted(() -> view.setGroup(replaced.group()))) {
                 if (replaced.permissions().contains(PosixFilePermission.GROUP_READ)
                         && !replaced.permissions().contains(PosixFilePermission.OTHERS_READ)) {
                     takeAcl(file, temporary);
                     view.setGroup(replaced.group());
                 }
-                view.setPermissions(replaced.permissions());
-                view.setOwner(replaced.owner());
-            } catch (FileSystemException refused) {
-                // The file stays private unless it has the group, because its mode would admit other readers.
+                var _ = isPermitted(() -> {
+                    view.setPermissions(replaced.permissions());
+                    view.setOwner(replaced.owner());
+                });
             }
         }
         DurableFiles.publish(temporary, file);
+    }
+
+    private interface AttributeChange {
+        void make() throws IOException;
+    }
+
+    private static boolean isPermitted(AttributeChange change) throws IOException {
+        try {
+            change.make();
+            return true;
+        } catch (FileSystemException refused) {
+            return false;
+        }
     }
 
     /**

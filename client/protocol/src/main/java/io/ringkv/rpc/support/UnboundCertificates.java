@@ -68,7 +68,8 @@ public final class UnboundCertificates {
         return keyspace.getOriginsCount() > 0
                 || mirror.getRestoreRevision() != 0
                 || mirror.getSource().getName().equals(keyspace.getName())
-                || KeyspaceMirrors.isSealed(keyspace);
+                || KeyspaceMirrors.isSealed(keyspace)
+                || keyspace.getLiftedFences() > 0;
     }
 
     /** What confirms a keyspace as it is now. */
@@ -80,12 +81,14 @@ public final class UnboundCertificates {
                 .build();
     }
 
-    /** A keyspace keeps its id when it is fenced or becomes a mirror, but each of these steps has a new tag. */
+    /**
+     * A keyspace keeps its id when it is fenced, unfenced or becomes a mirror, but each of these steps has a new tag.
+     */
     private static int tagOf(KeyspaceRecord keyspace) {
         return KeyspaceMirrors.isSealed(keyspace)
                 ? KeyspaceMirrors.tagOf(
                         KeyspaceMirrors.fencesAmong(keyspace.getAlarmsList()).getLast())
-                : mirrorOf(keyspace).getTag();
+                : mirrorOf(keyspace).getTag() + keyspace.getLiftedFences();
     }
 
     private static KeyspaceMirror mirrorOf(KeyspaceRecord keyspace) {

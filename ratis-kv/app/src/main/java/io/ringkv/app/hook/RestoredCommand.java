@@ -5,6 +5,7 @@ import io.ringkv.app.kubernetes.KubernetesObject;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import picocli.CommandLine.Command;
 
 /** Implements {@code ringkv hook restored}. */
@@ -27,6 +28,9 @@ final class RestoredCommand extends KubernetesHook {
     static boolean isComplete(Kubernetes kubernetes, String job) throws InterruptedException {
         try {
             Kubernetes.Reply reply = kubernetes.get("apis/batch/v1", "jobs/" + job);
+            if (reply.status() == HttpURLConnection.HTTP_FORBIDDEN) {
+                throw new RingKvException(ErrorCode.PERMISSION_DENIED, "Cannot read " + job + ": " + reply.refusal());
+            }
             if (reply.isNotFound() || holds(reply.object(job), "Failed")) {
                 throw RingKvException.builder(ErrorCode.UNHEALTHY)
                         .sentence("The restore has failed")

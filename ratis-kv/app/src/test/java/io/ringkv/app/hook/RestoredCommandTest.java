@@ -33,6 +33,13 @@ final class RestoredCommandTest {
         assertThat(isComplete()).isFalse();
     }
 
+    @Test
+    void failsIfItMayNotReadTheJob() {
+        kubernetes.failures.put("GET jobs/kv-restore", 403);
+
+        assertThatThrownBy(this::isComplete).hasMessageContaining("Cannot read kv-restore");
+    }
+
     private void haveJob(String condition, String status) {
         kubernetes.store(
                 "jobs/kv-restore",

@@ -71,7 +71,7 @@ public final class AccessChanges {
 
         private final ErrorCode code;
 
-        Refused(ErrorCode code, String sentence) {
+        private Refused(ErrorCode code, String sentence) {
             super(sentence);
             this.code = code;
         }
@@ -141,7 +141,10 @@ public final class AccessChanges {
                 .clearConfirmedKeyspaces()
                 .addAllConfirmedKeyspaces(changes.confirmed.values())
                 .build();
-        Lockouts.refuse(after, changes.protectedKeyspaces, changes.users);
+        Lockouts.find(after.getEnabled() && !hasAdmin(after), changes.protectedKeyspaces, changes.users)
+                .ifPresent(sentence -> {
+                    throw new Refused(ErrorCode.SAFETY_REFUSED, sentence);
+                });
         Policy result = before.with(AccessDelta.newBuilder()
                 .addAllKeyspaces(touched)
                 .setRules(after)

@@ -1,6 +1,5 @@
 package io.ringkv.process.tls;
 
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.support.file.AccessRulesFile;
 import java.io.IOException;
@@ -30,7 +29,7 @@ public final class Exposure {
 
     private Exposure() {}
 
-    /** @throws RingKvException {@code INVALID_CONFIG_VALUE}, which names both ways */
+    /** Throws {@code INVALID_CONFIG_VALUE}, which names both ways, unless the operator has decided. */
     public static void check(TlsConfig tls, String listenHost, Path directory, Membership membership) {
         if (tls.mode() == TlsMode.OFF && !tls.isModeWritten() && isExposed(listenHost)) {
             throw Undecided.withoutKey(

@@ -1,12 +1,12 @@
 package io.ringkv.process.tls;
 
-import io.ringkv.rpc.tls.PemFile;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
 import io.ringkv.process.config.Settings;
+import io.ringkv.rpc.tls.PemFile;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;

@@ -47,6 +47,11 @@ final class Fences {
         }
         if (operation.getLeastRevision() != 0 && description.getAlarmsCount() < alarms && !description.hasMirror()) {
             keyspace.skipUnseenRevisions(operation.getLeastRevision());
+            if (hadRefused
+                    && Feature.CONFIRMED_KEYSPACES.isActive(
+                            keyspace.changes.meta().level())) {
+                description.setLiftedFences(description.getLiftedFences() + 1);
+            }
         }
         if (hadRefused && !refuseRenewals()) {
             new KeyspaceLeases(keyspace).prolongAll(0);

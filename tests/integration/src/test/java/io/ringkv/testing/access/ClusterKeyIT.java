@@ -31,6 +31,7 @@ import java.security.cert.Certificate;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -100,15 +101,11 @@ final class ClusterKeyIT {
         try (RingKvClient anonymous = connect(node, stranger)) {
             assertThat(Calls.outcome(anonymous.get(KEY, READ))).isEqualTo(ErrorCode.UNAUTHENTICATED);
         }
-        Map<String, String> ports = node.server().gateway().addresses();
-        assertThat(firstLine(ports.get("http"), "GET /v1/kv/k HTTP/1.0\r\n\r\n"))
-                .contains(" 401 ");
-        assertThat(firstLine(ports.get("http"), "GET /metrics HTTP/1.0\r\n\r\n"))
-                .contains(" 401 ");
-        assertThat(firstLine(ports.get("http"), "GET /livez HTTP/1.0\r\n\r\n")).contains(" 200 ");
-        assertThat(firstLine(ports.get("resp"), "GET k\r\n")).contains("NOAUTH");
-        assertThat(firstLine(
-                        ports.get("etcd"), "POST /v3/kv/put HTTP/1.0\r\nContent-Length: 14\r\n\r\n{\"key\":\"aw==\"}"))
+        assertThat(firstLine(node, "http", "GET /v1/kv/k HTTP/1.0\r\n\r\n")).contains(" 401 ");
+        assertThat(firstLine(node, "http", "GET /metrics HTTP/1.0\r\n\r\n")).contains(" 401 ");
+        assertThat(firstLine(node, "http", "GET /livez HTTP/1.0\r\n\r\n")).contains(" 200 ");
+        assertThat(firstLine(node, "resp", "GET k\r\n")).contains("NOAUTH");
+        assertThat(firstLine(node, "etcd", "POST /v3/kv/put HTTP/1.0\r\nContent-Length: 14\r\n\r\n{\"key\":\"aw==\"}"))
                 .contains(" 400 ");
 
         run(0, "user add admin --role admin --no-password --certificate" + member);
@@ -134,8 +131,7 @@ final class ClusterKeyIT {
         while (shown.size() <= 3) {
             // Only a new connection sees the certificates.
             try (RingKvClient client = connect(second, admin);
-                    SSLSocket socket =
-                            socketTo(second.server().gateway().addresses().get("http"), null)) {
+                    SSLSocket socket = socketTo(second, "http", null)) {
                 assertThat(client.blocking().increment(KEY, 1, WRITE).value()).isEqualTo(++writes);
                 shown.add(socket.getSession().getPeerCertificates()[0]);
             }
@@ -206,13 +202,12 @@ final class ClusterKeyIT {
                 key.resolveSibling("bound.pem"),
                 Files.readString(key.resolveSibling("bound.crt")) + Files.readString(key.resolveSibling("bound.key")));
 
-        Map<String, String> ports = node.server().gateway().addresses();
         Map.of(
                         "http", "GET /v1/status HTTP/1.0\r\nHost: lb.example.com\r\n\r\n",
                         "etcd", "POST /v3/kv/put HTTP/1.0\r\nContent-Length: 14\r\n\r\n{\"key\":\"aw==\"}")
                 .forEach((port, request) -> {
-                    assertThat(firstLine(ports.get(port), admin, request)).contains(" 200 ");
-                    assertThat(firstLine(ports.get(port), bound, request)).containsPattern(" 40[01] ");
+                    assertThat(firstLine(node, port, admin, request)).contains(" 200 ");
+                    assertThat(firstLine(node, port, bound, request)).containsPattern(" 40[01] ");
                 });
     }
 
@@ -236,18 +231,19 @@ final class ClusterKeyIT {
         assertThat(run(7, "get k" + anonymous)).contains("UNAUTHENTICATED");
     }
 
-    private SSLSocket socketTo(String address, @Nullable Path certificate) throws IOException {
+    private SSLSocket socketTo(NodeProcess node, String portName, @Nullable Path certificate) throws IOException {
         SSLContext context = new TlsFiles<>(stranger, certificate, certificate, TlsMaterial::jdkContext).current();
-        HostPort port = HostPort.parse(address);
+        HostPort port = HostPort.parse(
+                Objects.requireNonNull(node.server().gateway().addresses().get(portName)));
         return (SSLSocket) context.getSocketFactory().createSocket(port.host(), port.port());
     }
 
-    private String firstLine(String address, String request) {
-        return firstLine(address, null, request);
+    private String firstLine(NodeProcess node, String portName, String request) {
+        return firstLine(node, portName, null, request);
     }
 
-    private String firstLine(String address, @Nullable Path certificate, String request) {
-        try (SSLSocket socket = socketTo(address, certificate)) {
+    private String firstLine(NodeProcess node, String portName, @Nullable Path certificate, String request) {
+        try (SSLSocket socket = socketTo(node, portName, certificate)) {
             socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
             return new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8))
                     .readLine();

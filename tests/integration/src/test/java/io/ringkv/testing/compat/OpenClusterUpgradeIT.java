@@ -87,7 +87,10 @@ final class OpenClusterUpgradeIT {
                 application.set(null);
             }
             EmbeddedCluster.await(PATIENCE, () -> cluster.count("n1", "enabled=true") > 0, () -> cluster.log("n1"));
-            assertThat(succeed("doctor")).containsPattern("tls +ok").containsPattern("authentication +ok");
+            // Leaders may be moving back to the last node, which other checks report.
+            assertThat(Commands.run("doctor" + connection).output())
+                    .containsPattern("tls +ok")
+                    .containsPattern("authentication +ok");
             assertThat(Commands.run("get count --endpoints " + endpoints + " --tls-ca " + trusting.ca())
                             .output())
                     .contains("UNAUTHENTICATED");

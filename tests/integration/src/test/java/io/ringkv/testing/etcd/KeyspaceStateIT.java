@@ -71,6 +71,8 @@ final class KeyspaceStateIT {
                     "access_version",
                     // The successor may have opened since, so each restored fence is sealed.
                     "unsealed_fences",
+                    // It marks a copy, which every restored keyspace is.
+                    "lifted_fences",
                     // They belong to the process that followed the source.
                     "mirror.owner mirror.beats mirror.beat_wall_millis mirror.beat.next_millis mirror.beat.problem",
                     // They make up the time up to which the mirror has all writes, which must stay.

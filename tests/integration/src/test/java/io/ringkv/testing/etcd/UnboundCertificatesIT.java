@@ -92,6 +92,29 @@ final class UnboundCertificatesIT extends TenantsWithCertificates {
                         KeyspaceAdminOp.newBuilder().setRaise(KeyspaceMirrors.alarmOf(KeyspaceMirrors.fenceOf(next))))
                 .join();
         assertThatThrownBy(issue("moved/root")::all).hasMessageContaining(OTHER_OWNER);
+
+        // The other side may have given the name to another owner before it was lost.
+        assertThat(run("keyspace set moved --lift-fence")).contains(noticeOf("moved"));
+        assertThatThrownBy(issue("moved/root")::all).hasMessageContaining(OTHER_OWNER);
+        run("keyspace accept-certificates moved");
+        assertThat(issue("moved/root").all().getCount()).isOne();
+    }
+
+    @Test
+    void anOriginalStaysClosedWhenItsFenceIsLifted() {
+        create("lifted");
+        KeyspaceCalls calls = Shards.of(cluster.client()).keyspace("lifted", PortClient.WAIT);
+        long fence =
+                KeyspaceMirrors.fenceOf(KeyspaceMirror.newBuilder().setTag(1).build());
+        calls.administer(
+                        calls.describe().join().getId(),
+                        KeyspaceAdminOp.newBuilder().setRaise(KeyspaceMirrors.alarmOf(fence)))
+                .join();
+
+        run("keyspace set lifted --lift-fence");
+
+        assertThatThrownBy(issue("lifted/root")::all).hasMessageContaining(OTHER_OWNER);
+        issueFor("lifted", "lifted/root").put("k", "v");
     }
 
     @Test
