@@ -15,9 +15,8 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Objects;
-import java.util.stream.Stream;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -74,23 +73,21 @@ class ForgetfulReplicaIT {
         return leader == 3 ? 2 : 3;
     }
 
-    /** Leaves the first entries, so that the log looks as if a crash had cut its last one. */
+    /** Leaves the entries that the ledger knows of, so that the log looks as if a crash had cut its last one. */
     private void cutLog(int number) throws IOException {
         Path current = directory(number).path().resolve("current");
-        try (Stream<Path> files = Files.list(current)) {
-            // Each leader begins a file.
-            List<Path> logs = files.filter(path -> path.getFileName().toString().startsWith("log_"))
-                    .toList();
-            Path first = logs.stream()
-                    .filter(path -> path.getFileName().toString().matches("log_(inprogress_)?0(-.*)?"))
-                    .findFirst()
-                    .orElseThrow();
-            byte[] kept = Arrays.copyOf(Files.readAllBytes(first), KEPT_BYTES);
-            for (Path log : logs) {
-                Files.delete(log);
-            }
-            Files.write(current.resolve("log_inprogress_0"), kept);
+        // Each leader begins a file, and the first leader may have been replaced at once.
+        TreeMap<Long, Path> logs = new TreeMap<>();
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(current, "log_*")) {
+            files.forEach(log -> logs.put(
+                    Long.parseLong(log.getFileName().toString().replaceAll("log_(inprogress_)?|-.*", "")), log));
         }
+        long begin = logs.floorKey(committedFloor(hosts.data(number).resolve("ledger")));
+        byte[] kept = Arrays.copyOf(Files.readAllBytes(logs.get(begin)), KEPT_BYTES);
+        for (Path log : logs.tailMap(begin).values()) {
+            Files.delete(log);
+        }
+        Files.write(current.resolve("log_inprogress_" + begin), kept);
     }
 
     private void awaitLoss(int number, String reason) {
