@@ -12,6 +12,7 @@ import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.KeyspaceAdminOp;
 import io.ringkv.rpc.KeyspaceAlarm;
 import io.ringkv.rpc.KeyspaceRecord;
+import io.ringkv.rpc.support.ClockRevisions;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,7 +94,13 @@ final class KeyspaceAlarms {
                 ended.removeAll(all());
                 return CompletableFuture.completedFuture(ended);
             }
-            change.setDisarm(call.access().isSignedInAdmin() ? stored.get() : asTenant);
+            boolean isAdmin = call.access().isSignedInAdmin();
+            change.setDisarm(isAdmin ? stored.get() : asTenant);
+            if (isAdmin && KeyspaceMirrors.tagOf(asTenant) != 0 && KeyspaceMirrors.isSealed(keyspace)) {
+                // The successor may have served, so this is the same step as ringkv keyspace set --lift-fence.
+                change.setLeastRevision(ClockRevisions.ofLiftedFence(
+                        call.access().client().server().clock().instant(), keyspace.getRevision()));
+            }
         }
         call.access().audit(request.getAction() + " alarm " + type + " in keyspace " + keyspace.getName());
         return call.keyspace()

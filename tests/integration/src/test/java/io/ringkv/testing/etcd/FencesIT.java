@@ -27,9 +27,12 @@ import io.ringkv.mirror.plan.Outcome;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.KeyspaceMirror;
+import io.ringkv.rpc.KeyspaceRecord;
 import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.ClockRevisions;
 import io.ringkv.rpc.support.KeyspaceMirrors;
 import io.ringkv.rpc.support.Passwords;
+import io.ringkv.rpc.support.UnboundCertificates;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.compat.PortRequests;
@@ -325,6 +328,7 @@ final class FencesIT {
     void aTenantCannotLiftASealedFenceButAnAdminCan() {
         addRootAndAdmin();
         move(primary, standby);
+        long ofSuccessor = RunningMirror.describe(standby, "shop").getRevision();
 
         try (PortClient root = signIn(primary, "root", "secret")) {
             assertThatThrownBy(() -> disarm(root)).hasMessageContaining("ringkv keyspace set shop --lift-fence");
@@ -339,6 +343,9 @@ final class FencesIT {
             disarm(boss);
         }
         assertThat(stateOf(primary)).isEqualTo("OPEN");
+        KeyspaceRecord lifted = RunningMirror.describe(primary, "shop");
+        assertThat(lifted.getRevision()).isGreaterThan(ofSuccessor + ClockRevisions.FAILOVER_GAP);
+        assertThat(UnboundCertificates.isCopy(lifted)).isTrue();
         command(primary, 0, "user delete boss");
     }
 
