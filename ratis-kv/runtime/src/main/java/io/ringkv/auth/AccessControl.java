@@ -4,8 +4,8 @@ import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
-import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.Claim;
+import io.ringkv.auth.rules.Lockouts;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.Requirement;
 import io.ringkv.common.concurrent.Threads;
@@ -113,7 +113,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
             AccessRules stored = AccessRulesFile.read(directory);
             enforcement.policy = new Policy(stored);
             storedVersion = stored.getVersion();
-            enforcement.isCurrent = !isServer || !AccessChanges.hasAdmin(stored);
+            enforcement.isCurrent = !isServer || !Lockouts.hasAdmin(stored.getUsersList().stream());
         } catch (IOException e) {
             enforcement.isCurrent = e instanceof NoSuchFileException && !wereStored;
             if (!enforcement.isCurrent) {

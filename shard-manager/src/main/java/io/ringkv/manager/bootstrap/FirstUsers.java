@@ -1,6 +1,7 @@
 package io.ringkv.manager.bootstrap;
 
 import io.ringkv.auth.rules.AccessChanges;
+import io.ringkv.auth.rules.Lockouts;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
@@ -73,7 +74,11 @@ public final class FirstUsers {
                 .distinct()
                 .filter(name -> !rules.hasUser(name))
                 .toList();
-        if (missing.isEmpty() && !config.requiresAuthentication()) {
+        boolean hasAdmin = !admins.isEmpty() || Lockouts.hasAdmin(rules.users());
+        if (!hasAdmin) {
+            waitsFor("Others may hold a certificate for the name admin. Set auth.first-admins, or add an admin");
+        }
+        if (missing.isEmpty() && !(hasAdmin && config.requiresAuthentication())) {
             return;
         }
         ClusterStatus status = member.get().blocking().status(ReadOptions.defaults());
@@ -93,11 +98,7 @@ public final class FirstUsers {
             change(AccessChange.newBuilder().setName(name).setAddUser(user));
             LOG.info("event=first-user-added user={}", name);
         }
-        boolean hasAdmin = !admins.isEmpty()
-                || rules.users().anyMatch(user -> user.getRolesList().contains(AccessChanges.ADMIN));
-        if (!hasAdmin) {
-            waitsFor("Others may hold a certificate for the name admin. Set auth.first-admins, or add an admin");
-        } else if (config.requiresAuthentication() && allRequireIt(status)) {
+        if (hasAdmin && config.requiresAuthentication() && allRequireIt(status)) {
             change(AccessChange.newBuilder().setSetEnabled(true));
         }
     }

@@ -141,10 +141,9 @@ public final class AccessChanges {
                 .clearConfirmedKeyspaces()
                 .addAllConfirmedKeyspaces(changes.confirmed.values())
                 .build();
-        Lockouts.find(after.getEnabled() && !hasAdmin(after), changes.protectedKeyspaces, changes.users)
-                .ifPresent(sentence -> {
-                    throw new Refused(ErrorCode.SAFETY_REFUSED, sentence);
-                });
+        Lockouts.find(after, changes.protectedKeyspaces, changes.users).ifPresent(sentence -> {
+            throw new Refused(ErrorCode.SAFETY_REFUSED, sentence);
+        });
         Policy result = before.with(AccessDelta.newBuilder()
                 .addAllKeyspaces(touched)
                 .setRules(after)
@@ -181,13 +180,6 @@ public final class AccessChanges {
         return rules.getProtectedKeyspacesList().stream()
                 .map(ByteString::toStringUtf8)
                 .toList();
-    }
-
-    /** Whether an admin can sign in, without which authentication cannot be enabled. */
-    public static boolean hasAdmin(AccessRules rules) {
-        return rules.getUsersList().stream()
-                .filter(user -> user.getRolesList().contains(ADMIN))
-                .anyMatch(user -> user.hasPassword() || user.getCertificate() || user.getTokensCount() > 0);
     }
 
     /** Marks what a user owns in a shard. Only users of different keyspaces may have the same tag. */

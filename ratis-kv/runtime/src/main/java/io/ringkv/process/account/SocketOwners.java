@@ -102,9 +102,8 @@ final class SocketOwners {
         boolean isFound = transfer(send, REQUEST_BYTES)
                 && transfer(receive, REPLY_BYTES)
                 && message.getShort(TYPE) == SOCK_DIAG_BY_FAMILY;
-        // Without such a connection, Linux answers with a listener on the source port. And a socket that its process
-        // has
-        // closed has no inode, and is reported as root's.
+        // Without such a connection, Linux answers with a listener on the source port.
+        // A socket that its process has closed has no inode, and is reported as root's.
         return isFound
                         && inNetworkOrder.getShort(FOUND_DESTINATION_PORT) == (short) destination.getPort()
                         && message.getInt(INODE) != 0
