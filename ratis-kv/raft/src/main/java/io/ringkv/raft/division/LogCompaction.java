@@ -82,7 +82,7 @@ public final class LogCompaction {
         try {
             machine.checkSnapshot(latest);
         } catch (IOException e) {
-            if (latest.equals(machine.snapshots().latest())) {
+            if (!machine.snapshots().wasReplaced(latest)) {
                 throw e;
             }
             // A newer snapshot has replaced its files meanwhile.

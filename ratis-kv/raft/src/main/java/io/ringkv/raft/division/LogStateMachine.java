@@ -376,12 +376,16 @@ public abstract class LogStateMachine extends RatisStateMachine {
     @Override
     public final void replaceSnapshotIfDamaged() {
         SnapshotDirectory.Snapshot latest = snapshots.latest();
+        if (latest == null) {
+            return;
+        }
         try {
-            if (latest != null) {
-                SnapshotParts.requireReadable(latest.file());
-                checkSnapshot(latest);
-            }
+            SnapshotParts.requireReadable(latest.file());
+            checkSnapshot(latest);
         } catch (IOException e) {
+            if (snapshots.wasReplaced(latest)) {
+                return;
+            }
             onSnapshotDamaged();
             LOG.error("event=snapshot-damaged group={} why=\"{}\"", getGroupId(), e.getMessage());
             lock.lock();

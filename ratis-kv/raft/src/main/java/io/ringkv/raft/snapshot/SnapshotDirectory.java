@@ -101,6 +101,15 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return present == null ? null : present.snapshot;
     }
 
+    /**
+     * Whether another snapshot has taken the place of one from {@link #latest}, and may have deleted its parts. Waits
+     * for one that is being published.
+     */
+    @SuppressWarnings("ReferenceEquality") // the other one may have the same position and file
+    public synchronized boolean wasReplaced(Snapshot snapshot) {
+        return latest() != snapshot;
+    }
+
     /** Says which snapshot is in use from now on: the newest that proved good, or null when there is none. */
     public void use(@Nullable Snapshot snapshot) {
         latest = snapshot == null ? null : new Latest(snapshot);

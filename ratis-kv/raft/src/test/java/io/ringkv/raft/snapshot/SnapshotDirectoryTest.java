@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.file.SnapshotParts;
 import io.ringkv.raft.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -60,6 +61,22 @@ class SnapshotDirectoryTest {
         assertThat(present()).containsExactly("1_40", "1_30");
         assertThat(requireNonNull(snapshots.latest()).position()).isEqualTo(new LogPosition(1, 40));
         assertThat(requireNonNull(snapshots.getLatestSnapshot()).getIndex()).isEqualTo(40);
+    }
+
+    /** Guards against: a reader of the former one misses its part, and reports the snapshot as damaged. */
+    @Test
+    void aSnapshotOfTheSamePositionCountsAsAReplacement() throws IOException {
+        LogPosition position = new LogPosition(1, 10);
+        Path made = write("made", "a");
+        Files.writeString(SnapshotParts.of(made, 1), "part");
+        SnapshotDirectory.Snapshot former = snapshots.publish(made, position);
+        assertThat(snapshots.wasReplaced(former)).isFalse();
+
+        SnapshotDirectory.Snapshot next = snapshots.publish(write("made", "b"), position);
+
+        assertThat(SnapshotParts.of(former.file(), 1)).doesNotExist();
+        assertThat(snapshots.wasReplaced(former)).isTrue();
+        assertThat(snapshots.wasReplaced(next)).isFalse();
     }
 
     @Test
