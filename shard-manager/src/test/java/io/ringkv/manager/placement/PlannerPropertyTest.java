@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class PlannerPropertyTest {
 
     private static final int SEEDED_CLUSTERS = 600;
-    private static final PlacementTolerances LOAD_HEEDED = new PlacementTolerances(20, 25, 50);
+    private static final PlacementTolerances LOAD_HEEDED = new PlacementTolerances(20, 25, 50, true);
 
     @Test
     void movesAtMostItsFairShareToAServerThatJoins() {

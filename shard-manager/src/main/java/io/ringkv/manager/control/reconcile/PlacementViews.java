@@ -56,7 +56,10 @@ public final class PlacementViews {
                         isOnHold.test(shard.record().id()),
                         faults.apply(shard)))
                 .toList();
-        return new PlacementView(servers, shards, state.replicationFactor(), PlacementTolerances.DEFAULTS);
+        PlacementTolerances tolerances = state.grows() && state.replicationFactor() == 1
+                ? PlacementTolerances.WHILE_GROWING
+                : PlacementTolerances.DEFAULTS;
+        return new PlacementView(servers, shards, state.replicationFactor(), tolerances);
     }
 
     /** Adds the shards' requests per second. */

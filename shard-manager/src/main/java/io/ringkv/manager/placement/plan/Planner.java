@@ -43,7 +43,7 @@ public final class Planner {
         if (!repairs.isEmpty()) {
             return List.copyOf(repairs);
         }
-        return needsRepairSoon(view) ? List.of() : Balancer.propose(view);
+        return !view.tolerances().rebalances() || needsRepairSoon(view) ? List.of() : Balancer.propose(view);
     }
 
     /**

@@ -2,20 +2,31 @@ package io.ringkv.manager.control.reconcile;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.liveness.LivenessDetector;
 import io.ringkv.manager.liveness.LivenessLimits;
+import io.ringkv.manager.placement.PlacementView;
 import io.ringkv.manager.placement.ReplicaFaults;
 import io.ringkv.manager.placement.ShardView;
+import io.ringkv.manager.placement.plan.Planner;
+import io.ringkv.manager.state.BootstrapRecord;
+import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.ManagedShard;
+import io.ringkv.manager.state.command.server.MarkServer;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.ReplicaReport;
+import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PlacementViewsTest {
 
@@ -45,6 +56,31 @@ class PlacementViewsTest {
 
         assertThat(view().leader()).isEqualTo(new ServerId(1));
         assertThat(view().dataBytes()).isEqualTo(41);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSecondNodeGetsNoOnlyCopyWhileTheClusterGrows(boolean grows) {
+        Clusters.Log single = new Clusters.Log()
+                .placed(new BootstrapRecord(
+                        Clusters.CLUSTER,
+                        new GroupId(new UUID(8, 8)),
+                        List.of(Clusters.manager(1)),
+                        new ClusterSettings(1, 2, 1).withGrowth(grows)));
+        single.apply(Clusters.register(2));
+        single.apply(new MarkServer(Clusters.server(2), ServerState.JOINING, ServerState.ACTIVE));
+        List<ServerId> servers = List.of(Clusters.server(1), Clusters.server(2));
+        LivenessDetector detector = new LivenessDetector(new LivenessLimits(500, 3_000, 10_000));
+        detector.lead(servers, List.of());
+        for (ServerId server : servers) {
+            detector.heard(server);
+            report(server, false, 0);
+        }
+
+        PlacementView view = PlacementViews.of(
+                single.state(), heartbeats, detector, all -> ReplicaFaults.NONE, avoided -> false, held -> false);
+
+        assertThat(Planner.propose(view)).hasSize(grows ? 0 : 1);
     }
 
     private void report(ServerId server, boolean leads, long bytes) {
