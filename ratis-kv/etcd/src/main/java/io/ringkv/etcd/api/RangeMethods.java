@@ -1,6 +1,5 @@
 package io.ringkv.etcd.api;
 
-import com.google.protobuf.BytesValue;
 import com.ibm.etcd.api.RangeRequest;
 import com.ibm.etcd.api.RangeResponse;
 import io.grpc.Status;
@@ -8,7 +7,6 @@ import io.ringkv.etcd.call.EtcdCall;
 import io.ringkv.etcd.call.EtcdError;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /** Range and RangeStream. */
 final class RangeMethods {
@@ -19,18 +17,17 @@ final class RangeMethods {
         return results.build(() -> results.read(reader));
     }
 
-    /** Each reply wraps a {@link RangeResponse}, and so has the wire format of a {@link BytesValue}. */
     static EtcdCall.Handler rangeStream(EtcdCall call) {
-        Function<RangeResponse, CompletableFuture<?>> send = part -> call.sendHeld(BytesValue.of(part.toByteString()));
         return request -> {
             RangeReader reader = RangeReader.of(call, (RangeRequest) request);
             if (!reader.isInKeyOrder()) {
                 throw EtcdError.other(
                         Status.UNIMPLEMENTED, "RangeStream returns keys only in ascending order; use Range");
             }
+            StreamedRange replies = new StreamedRange(call);
             return RangeResults.awaitTurn(call, List.of(reader), false)
-                    .thenCompose(turn -> SortedRange.stream(reader, send))
-                    .thenCompose(send::apply);
+                    .thenCompose(turn -> SortedRange.stream(reader, replies::add))
+                    .thenCompose(replies::finish);
         };
     }
 }

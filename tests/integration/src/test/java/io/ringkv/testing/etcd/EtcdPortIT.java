@@ -360,11 +360,18 @@ final class EtcdPortIT {
                     .build();
 
             RangeResponse.Builder streamed = RangeResponse.newBuilder();
+            RangeResponse last = RangeResponse.getDefaultInstance();
             for (var parts = ClientCalls.blockingServerStreamingCall(
                             port.channel(), stream, CallOptions.DEFAULT, request);
                     parts.hasNext(); ) {
-                streamed.mergeFrom(parts.next().getValue());
+                assertThat(last.toBuilder().clearKvs().build())
+                        .as(options)
+                        .isEqualTo(RangeResponse.getDefaultInstance());
+                last = RangeResponse.parseFrom(parts.next().getValue());
+                streamed.mergeFrom(last);
             }
+            // Kubernetes stops reading at the last key, and takes the revision and the count from its reply.
+            assertThat(last.getKvsCount() > 0).as(options).isEqualTo(whole.getKvsCount() > 0);
             RangeResponse.Builder json = RangeResponse.newBuilder();
             JsonFormat.parser()
                     .merge(
