@@ -279,15 +279,20 @@ final class DataCommandsTest {
     }
 
     @Test
-    void scanStopsAtTheLimitAndSaysThatThereIsMore() {
+    void onlyOnATerminalAScanStopsAndSaysThatThereIsMore() {
         for (int i = 0; i < 150; i++) {
             run("put", String.format("k%03d", i), "v");
         }
 
-        CommandRun table = run("scan", "k");
+        CommandRun table = CommandRun.onTerminal(client, "scan", "k");
         assertThat(table.out().lines()).hasSize(100);
         assertThat(table.err()).contains("more");
-        assertThat(run("scan", "k", "--limit", "0").out().lines()).hasSize(150);
+        assertThat(CommandRun.onTerminal(client, "scan", "k", "--limit", "0")
+                        .out()
+                        .lines())
+                .hasSize(150);
+        assertThat(run("scan", "k").out().lines()).hasSize(150);
+        assertThat(run("get", "k", "--prefix").out().lines()).hasSize(150);
         assertThat(run("scan", "-o", "jsonl", "--keys-only", "--start", "k100")
                         .out()
                         .lines())

@@ -42,6 +42,11 @@ public final class Console {
                 && context.environment().getOrDefault("NO_COLOR", "").isEmpty();
     }
 
+    /** Whether standard output is a terminal. */
+    public boolean isTerminal() {
+        return terminal;
+    }
+
     public OutputFormat format() {
         return options.format();
     }

@@ -23,7 +23,7 @@ public final class KeyListing {
             names = "--limit",
             paramLabel = "N",
             description = "Maximum number of keys; 0 for all. Default: " + DEFAULT_LIMIT
-                    + " for table output, otherwise all.")
+                    + " for a table on a terminal, otherwise all.")
     private @Nullable Long limit;
 
     @Option(names = "--keys-only", description = "Do not print values.")
@@ -52,7 +52,7 @@ public final class KeyListing {
     }
 
     private boolean isCapped(Console console) {
-        return limit == null && console.format() == OutputFormat.TABLE;
+        return limit == null && console.format() == OutputFormat.TABLE && console.isTerminal();
     }
 
     /** Prints the result of a {@linkplain #restrict restricted} scan, and returns the number of keys. */
