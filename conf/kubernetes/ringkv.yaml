@@ -95,7 +95,7 @@ spec:
           args:
             - updater
             - ringkv
-            - --rollout=6d5929565d4589b4
+            - --rollout=ff0434600ba94be9
             - --ready-file=/tmp/updated
           readinessProbe: {"exec":{"command":["test","-e","/tmp/updated"]},"failureThreshold":1,"periodSeconds":5}
           resources: {"limits":{"memory":"256Mi"},"requests":{"cpu":"50m","memory":"192Mi"}}
@@ -113,7 +113,7 @@ metadata:
   # The updater and the next upgrade compare their values with these.
   annotations:
     ringkv.io/chart: ringkv
-    ringkv.io/rollout: "6d5929565d4589b4"
+    ringkv.io/rollout: "ff0434600ba94be9"
     ringkv.io/replicas: "3"
     ringkv.io/storage: "20Gi"
     ringkv.io/auth: "true"
@@ -183,7 +183,7 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
-            - {name: RINGKV_KEY, value: /etc/ringkv/tls/cluster.key}
+            - {name: RINGKV_DEFAULT_KEY, value: /etc/ringkv/tls/cluster.key}
             - name: ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
           ports:
@@ -217,7 +217,7 @@ spec:
       volumes:
         - {name: tmp, emptyDir: {}}
         - name: tls
-          secret: {secretName: "ringkv-key", defaultMode: 0440}
+          secret: {secretName: "ringkv-key", defaultMode: 0440, optional: true}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -23,6 +23,7 @@ pod_variables() { # directory of the pod
       @sh "probe_command=(\($container.readinessProbe.exec.command // []))",
       @sh "mounts=(\([$container.volumeMounts[] as $mount | .spec.volumes[] | select(.name == $mount.name)
         | "\($mount.mountPath):\(.secret.secretName // ""):\(.persistentVolumeClaim.claimName // "")"]))",
+      @sh "secret_is_optional=\(any(.spec.volumes[]; .secret.optional))",
       @sh "account=\(if .spec.automountServiceAccountToken then .spec.serviceAccountName else "" end)",
       (.spec.securityContext | @sh "user=\(if .runAsUser then "\(.runAsUser):\(.runAsGroup // 0)" else $image.User end) group=\(.fsGroup // 0)"),
       @sh "restart=\(.spec.restartPolicy) directory=\($container.workingDir // $image.WorkingDir) container=\($container.name) tag=\($container.image)"' "$1/pod.json"
@@ -137,7 +138,7 @@ pretend_pod() { # name, directory; uses the pod's variables
 run_container() { # name, directory, address; uses the pod's variables
   local pid failures round phase
   make_root "$2"
-  until save_secrets "$2" || [ -e "$2/deleted" ]; do sleep 2; done
+  until save_secrets "$2" || [ "$secret_is_optional" = true ] || [ -e "$2/deleted" ]; do sleep 2; done
   until [ -e "$2/deleted" ]; do
     start_container "$2" &
     pid=$! failures=3 round=0
@@ -158,11 +159,12 @@ run_container() { # name, directory, address; uses the pod's variables
     if wait $pid; then phase=Succeeded; else phase=Failed; fi
     [ "$restart" = Always ] || { report_pod "$1" $phase False; return; }
     [ -e "$2/deleted" ] || { report_pod "$1" Running False CrashLoopBackOff; sleep 10; }
+    save_secrets "$2" || true
   done
 }
 
 run_pod() { # name, directory, address
-  local variables command probes probe_command mounts account restart user group directory container tag
+  local variables command probes probe_command mounts secret_is_optional account restart user group directory container tag
   pod_variables "$2" >"$2/variables"
   # shellcheck source=/dev/null
   . "$2/variables"

@@ -64,12 +64,12 @@ its own objects, which by Helm's convention it does if the release's name contai
 {{- end }}
 {{- end }}
 
-{{/* With these, the command line in a pod signs in with the pod's certificate or key. A node reads RINGKV_KEY too. */}}
+{{/* With these, the command line in a pod signs in with the pod's certificate or key. A node reads RINGKV_DEFAULT_KEY too, and if that file is missing, says what to do. */}}
 {{- define "ringkv.env" -}}
 - name: NAMESPACE
   valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
 {{- if and .Values.tls.enabled .Values.tls.keySecret }}
-- {name: RINGKV_KEY, value: /etc/ringkv/tls/cluster.key}
+- {name: RINGKV_DEFAULT_KEY, value: /etc/ringkv/tls/cluster.key}
 {{- else if .Values.tls.enabled }}
 - {name: RINGKV_TLS_CA, value: /etc/ringkv/tls/ca.crt}
 - {name: RINGKV_TLS_CERT, value: /etc/ringkv/tls/tls.crt}
@@ -89,7 +89,7 @@ its own objects, which by Helm's convention it does if the release's name contai
 - {name: tmp, emptyDir: {}}
 {{- with include "ringkv.tlsSecret" . }}
 - name: tls
-  secret: {secretName: {{ quote . }}, defaultMode: 0440}
+  secret: {secretName: {{ quote . }}, defaultMode: 0440{{ if (first $).Values.tls.keySecret }}, optional: true{{ end }}}
 {{- end }}
 {{- end }}
 

@@ -137,7 +137,7 @@ final class HelmChartIT {
                 .hasSize(4)
                 .allSatisfy(pod -> assertThat(pod)
                         .containsOnlyOnce("secretName")
-                        .contains("secretName: \"ours\"", "RINGKV_KEY")
+                        .contains("secretName: \"ours\"", "RINGKV_DEFAULT_KEY")
                         .doesNotContain("RINGKV_TLS"));
         assertThat(objects(values, "ringkv-issuer")).isEmpty();
     }
