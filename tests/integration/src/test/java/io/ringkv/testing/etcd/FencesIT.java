@@ -279,17 +279,22 @@ final class FencesIT {
         assertThatAWatcherListsAgain(primary, seen);
     }
 
+    /** It has its own source, because the fences that other tests lift put a name's revisions ahead of the clock. */
     @Test
     void aForcedPromotionSkipsTheRevisionsOfASourceThatWasRestored(@TempDir Path backup) throws Exception {
-        command(primary, 0, "backup create " + backup);
-        command(standby, 0, "keyspace mirror shop --once" + fromPrimary);
-        command(primary, 0, "keyspace delete shop --yes --keep-users");
-        command(primary, 0, "keyspace restore shop --from " + backup);
-        long seen = put(primary, "lost");
+        try (EmbeddedCluster source = EmbeddedCluster.start(node())) {
+            command(source, 0, "keyspace create shop");
+            put(source, "early");
+            command(source, 0, "backup create " + backup);
+            command(standby, 0, "keyspace mirror shop --once --from-cluster " + source.endpoints());
+            command(source, 0, "keyspace delete shop --yes --keep-users");
+            command(source, 0, "keyspace restore shop --from " + backup);
+            long seen = put(source, "lost");
 
-        command(standby, 0, "keyspace promote shop --force");
+            command(standby, 0, "keyspace promote shop --force");
 
-        assertThatAWatcherListsAgain(standby, seen);
+            assertThatAWatcherListsAgain(standby, seen);
+        }
     }
 
     private static void assertThatAWatcherListsAgain(EmbeddedCluster cluster, long seen) throws Exception {
