@@ -7,7 +7,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.process.tls.CertificateAuthority;
 import io.ringkv.process.tls.CertificateDirectory;
-import io.ringkv.process.tls.TlsConfig;
+import io.ringkv.rpc.tls.TlsMaterial;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -74,7 +74,7 @@ abstract class CertificateCommand extends RingKvTask {
             return;
         }
         checkName("--user", user);
-        refuseIf(user.equalsIgnoreCase(TlsConfig.MEMBER_NAME), "The name " + user + " is reserved for members");
+        refuseIf(user.equalsIgnoreCase(TlsMaterial.MEMBER_NAME), "The name " + user + " is reserved for members");
     }
 
     final void print(Console console, Instant expiry, String... names) {

@@ -253,7 +253,8 @@ public final class EtcdPorts implements AutoCloseable {
                             .maps()
                             .current()
                             .map(ShardMap::activeLevel)
-                            .orElse(FeatureLevel.HIGHEST));
+                            .orElse(FeatureLevel.HIGHEST),
+                    gateway.owner().tls().hasClusterKey());
         }
 
         /** Its calls appear in none of the port's metrics. */

@@ -23,7 +23,13 @@ public final class ClientTls {
         if (options.isEmpty()) {
             return loops.get();
         }
-        SslContext context = new RenewedContext(renewed(options.get(), TlsMaterial::clientContext));
+        TlsOptions tls = options.get();
+        // A cluster key is one file with a member's certificate and the members' CA, which is the only one it trusts.
+        boolean isOneFile = tls.certificate().equals(Optional.of(tls.ca()));
+        SslContext context = new RenewedContext(renewed(
+                tls,
+                material ->
+                        isOneFile && material.hasMemberName() ? material.memberContext() : material.clientContext()));
         return loops.get().withTls(context);
     }
 

@@ -35,6 +35,14 @@ public record TlsMaterial(@Nullable OwnCertificate own, X509ExtendedTrustManager
     /** The first byte that a TLS client sends. No request of HTTP, JSON lines or Redis begins with it. */
     public static final byte HANDSHAKE_RECORD = 22;
 
+    /** The common name of the member certificates that RingKV issues. */
+    public static final String MEMBER_NAME = "ringkv-member";
+
+    /**
+     * An ALPN protocol that is never selected. A member offers it to ask for the member certificate; it proves nothing.
+     */
+    public static final String MEMBER_PROTOCOL = "ringkv-member/1";
+
     /** The versions of TLS. */
     public static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
 
@@ -73,8 +81,18 @@ public record TlsMaterial(@Nullable OwnCertificate own, X509ExtendedTrustManager
         return clientContext(List.of("h2"));
     }
 
-    /** The same, offering these ALPN protocols. */
-    public SslContext clientContext(List<String> protocols) {
+    /** The same, but a port that has a separate certificate for clients shows that of its member. */
+    public SslContext memberContext() {
+        return clientContext(List.of("h2", MEMBER_PROTOCOL));
+    }
+
+    /** Whether the own certificate has the name that RingKV gives to members. */
+    public boolean hasMemberName() {
+        return own != null
+                && own.chain().getFirst().getSubjectX500Principal().getName().equals("CN=" + MEMBER_NAME);
+    }
+
+    private SslContext clientContext(List<String> protocols) {
         SslContextBuilder builder = SslContextBuilder.forClient();
         return build(own == null ? builder : builder.keyManager(own), protocols);
     }

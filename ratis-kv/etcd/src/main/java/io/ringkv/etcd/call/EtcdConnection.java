@@ -61,7 +61,8 @@ public final class EtcdConnection {
             BiConsumer<Method, Status> outcomes,
             KeyspaceMetrics.Registry metrics,
             BooleanSupplier isServing,
-            IntSupplier activeLevel) {}
+            IntSupplier activeLevel,
+            boolean hasClusterKey) {}
 
     /**
      * One port.
@@ -225,7 +226,7 @@ public final class EtcdConnection {
         return KeyspaceNames.keyspaceOf(namedUser);
     }
 
-    Caller callerOf(String header, Instant now) {
+    public Caller callerOf(String header, Instant now) {
         String token = header.startsWith(BEARER) ? header.substring(BEARER.length()) : header;
         Claim claim = token.isEmpty() ? claimOfCertificate() : server.tokens.claimOf(parsed(token), now);
         if (!token.isEmpty() && claim.kind() == Claim.Kind.MALFORMED) {

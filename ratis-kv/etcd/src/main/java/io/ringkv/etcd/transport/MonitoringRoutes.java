@@ -1,6 +1,7 @@
 package io.ringkv.etcd.transport;
 
 import com.ibm.etcd.api.AlarmType;
+import io.ringkv.auth.rules.Requirement;
 import io.ringkv.etcd.api.ClusterMethods;
 import io.ringkv.etcd.call.EtcdConnection;
 import io.ringkv.etcd.call.EtcdError;
@@ -18,7 +19,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * The health checks and metrics of a port's own keyspace. As in etcd they need no user, so they show no key and no
- * name. A health check with the token or certificate of another keyspace's user is about that keyspace.
+ * name; only the metrics of a node with a cluster key do. A health check with the token or certificate of another
+ * keyspace's user is about that keyspace.
  */
 final class MonitoringRoutes {
     private final ClusterMethods cluster;
@@ -43,12 +45,17 @@ final class MonitoringRoutes {
                 request -> client.server().isServing().getAsBoolean()
                         ? health(request, request.query() + "&exclude=NOSPACE")
                         : CompletableFuture.completedFuture(report("ringkv: the server is starting or stopping")));
-        routes.addPublic(
-                "GET",
-                "/metrics",
-                request -> cluster.metrics(client.port(), ownKeyspace())
-                        .thenApply(text ->
-                                Response.of(200, ProcessMetrics.CONTENT_TYPE, text.getBytes(StandardCharsets.UTF_8))));
+        routes.addPublic("GET", "/metrics", this::metrics);
+    }
+
+    private CompletableFuture<Response> metrics(Request request) {
+        if (client.server().hasClusterKey()) {
+            client.callerOf(JsonCall.tokenOf(request), client.server().clock().instant())
+                    .require(Requirement.USER, "GET /metrics");
+        }
+        return cluster.metrics(client.port(), ownKeyspace())
+                .thenApply(
+                        text -> Response.of(200, ProcessMetrics.CONTENT_TYPE, text.getBytes(StandardCharsets.UTF_8)));
     }
 
     /** The serializable check is a liveness probe, which must not restart a server whose peers have failed. */

@@ -138,7 +138,7 @@ public final class CertificateAuthority {
     /** Issues a certificate for servers and managers on these hosts. */
     public KeyedCertificate issueMember(List<String> hosts, Instant expiry) {
         checkHosts(hosts);
-        return issue(TlsConfig.MEMBER_NAME, hosts, null, expiry);
+        return issue(TlsMaterial.MEMBER_NAME, hosts, null, expiry);
     }
 
     /**

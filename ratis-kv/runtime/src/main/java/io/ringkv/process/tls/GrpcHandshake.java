@@ -25,11 +25,6 @@ import javax.net.ssl.SSLSession;
 
 /** Begins each connection of a gRPC port with TLS or plaintext, depending on its first byte. */
 final class GrpcHandshake implements ProtocolNegotiator {
-    /**
-     * An ALPN protocol that is never selected. A member offers it to ask for the member certificate; it proves nothing.
-     */
-    static final String MEMBER_PROTOCOL = "ringkv-member/1";
-
     private static final int RECORD_HEADER_BYTES = 5;
     private static final int RECORD_BYTES_MAX = 16 << 10;
     private static final long TIMEOUT_SECONDS = 20;
@@ -82,7 +77,7 @@ final class GrpcHandshake implements ProtocolNegotiator {
                 if (isTls || acceptsPlaintext) {
                     ProtocolNegotiator chosen = isTls
                             ? InternalProtocolNegotiators.serverTls(contexts.apply(
-                                    bytes.toString(StandardCharsets.ISO_8859_1).contains(MEMBER_PROTOCOL)))
+                                    bytes.toString(StandardCharsets.ISO_8859_1).contains(TlsMaterial.MEMBER_PROTOCOL)))
                             : InternalProtocolNegotiators.serverPlaintext();
                     context.pipeline().replace(this, null, chosen.newHandler(grpc));
                     context.pipeline().fireUserEventTriggered(InternalProtocolNegotiationEvent.getDefault());

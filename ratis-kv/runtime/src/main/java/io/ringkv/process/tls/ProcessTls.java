@@ -172,7 +172,7 @@ public final class ProcessTls {
                 new TlsMaterial(shown, new PeerTrust(TlsMaterial.trusting(authorities), null, this::refused));
         ClientAuth clientAuth = config.requiresClientCertificate() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL;
         return new Contexts(
-                members.clientContext(List.of("h2", GrpcHandshake.MEMBER_PROTOCOL)),
+                members.memberContext(),
                 members.serverContext(ClientAuth.REQUIRE, true),
                 clients.serverContext(clientAuth, true),
                 clients.serverContext(clientAuth, false),
@@ -271,6 +271,10 @@ public final class ProcessTls {
     public List<String> hosts() {
         KeyConfig key = config.key();
         return key == null ? List.of() : key.hosts();
+    }
+
+    public boolean hasClusterKey() {
+        return config.key() != null;
     }
 
     public TlsMode mode() {

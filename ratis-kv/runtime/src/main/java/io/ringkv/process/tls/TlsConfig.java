@@ -7,6 +7,7 @@ import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
 import io.ringkv.process.config.Settings;
 import io.ringkv.rpc.tls.PemFile;
+import io.ringkv.rpc.tls.TlsMaterial;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -39,9 +40,6 @@ public record TlsConfig(
         @Nullable KeyConfig key,
         boolean isModeWritten,
         AuthConfig auth) {
-
-    /** The common name of the member certificates of {@code ringkv tls}. */
-    public static final String MEMBER_NAME = "ringkv-member";
 
     private static final Setting<String> CERTIFICATE_FILE = Setting.of(
             "tls.cert-file",
@@ -84,7 +82,7 @@ public record TlsConfig(
     private static final Setting<List<String>> MEMBER_NAMES = Setting.of(
             "tls.member-names",
             SettingTypes.listOf(SettingTypes.text()),
-            List.of(MEMBER_NAME),
+            List.of(TlsMaterial.MEMBER_NAME),
             "Common names (CN) of the certificates of servers and managers, such as kv1.example.com or"
                     + " *.kv.example.com. Whoever has a server certificate with such a name has full access."
                     + " A certificate without a common name is matched by its subject alternative names.");

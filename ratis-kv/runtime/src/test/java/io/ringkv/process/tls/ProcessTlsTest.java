@@ -168,8 +168,8 @@ final class ProcessTlsTest {
         int peerPort = listen(tls, true);
         EventLoops admin = with(key.resolveSibling("ca.crt"), key.resolveSibling("admin.pem"));
 
-        assertThat(ask(peerPort, withKey(key).outgoing(loops))).isEqualTo(peer(true, TlsConfig.MEMBER_NAME));
-        assertThat(ask(peerPort, with(key, key))).isEqualTo(peer(true, TlsConfig.MEMBER_NAME));
+        assertThat(ask(peerPort, withKey(key).outgoing(loops))).isEqualTo(peer(true, TlsMaterial.MEMBER_NAME));
+        assertThat(ask(peerPort, with(key, key))).isEqualTo(peer(true, TlsMaterial.MEMBER_NAME));
         assertThat(ask(new HostPort("localhost", listen(tls, false)), admin)).isEqualTo(peer(false, "admin"));
         assertThat(ask(peerPort, admin)).matches(REFUSED);
         assertThat(ask(peerPort, with(key, other))).matches(REFUSED);

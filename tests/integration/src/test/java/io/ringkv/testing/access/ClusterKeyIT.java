@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** One secret secures a cluster from its first moment, and for as long as it runs. */
 final class ClusterKeyIT {
     private static final Bytes KEY = Bytes.utf8("k");
+    private static final String METRICS = "GET /metrics HTTP/1.0\r\n\r\n";
     private static final ReadOptions READ = ReadOptions.defaults().withTimeout(Calls.WAIT);
     private static final WriteOptions WRITE = WriteOptions.defaults().withTimeout(Calls.WAIT);
 
@@ -102,7 +103,9 @@ final class ClusterKeyIT {
             assertThat(Calls.outcome(anonymous.get(KEY, READ))).isEqualTo(ErrorCode.UNAUTHENTICATED);
         }
         assertThat(firstLine(node, "http", "GET /v1/kv/k HTTP/1.0\r\n\r\n")).contains(" 401 ");
-        assertThat(firstLine(node, "http", "GET /metrics HTTP/1.0\r\n\r\n")).contains(" 401 ");
+        assertThat(firstLine(node, "http", METRICS)).contains(" 401 ");
+        assertThat(firstLine(node, "etcd", METRICS)).contains(" 401 ");
+        assertThat(firstLine(node, "etcd", "GET /livez HTTP/1.0\r\n\r\n")).contains(" 200 ");
         assertThat(firstLine(node, "http", "GET /livez HTTP/1.0\r\n\r\n")).contains(" 200 ");
         assertThat(firstLine(node, "resp", "GET k\r\n")).contains("NOAUTH");
         assertThat(firstLine(node, "etcd", "POST /v3/kv/put HTTP/1.0\r\nContent-Length: 14\r\n\r\n{\"key\":\"aw==\"}"))
@@ -113,6 +116,14 @@ final class ClusterKeyIT {
         try (RingKvClient client = connect(node, admin)) {
             assertThat(client.blocking().get(KEY, READ).value()).contains(Bytes.utf8("secret"));
         }
+        assertThat(firstLine(node, "etcd", admin, METRICS)).contains(" 200 ");
+        String token = run(0, "user token admin scraper" + member)
+                .lines()
+                .filter(line -> !line.contains(" "))
+                .findFirst()
+                .orElseThrow();
+        assertThat(firstLine(node, "etcd", "GET /metrics HTTP/1.0\r\nAuthorization: Bearer " + token + "\r\n\r\n"))
+                .contains(" 200 ");
     }
 
     @Test
@@ -209,6 +220,24 @@ final class ClusterKeyIT {
                     assertThat(firstLine(node, port, admin, request)).contains(" 200 ");
                     assertThat(firstLine(node, port, bound, request)).containsPattern(" 40[01] ");
                 });
+    }
+
+    @Test
+    void theKeyIsEnoughForACommandWhenClientsSeeAnotherCertificate() {
+        Path shown = root.resolve("public");
+        run(0, "tls init --hosts 127.0.0.1 --dir " + shown);
+        NodeProcess node = nodes.start(
+                "n1",
+                Map.of(
+                        "key", key.toString(),
+                        "tls.public-cert-file", shown.resolve("member.crt").toString(),
+                        "tls.public-key-file", shown.resolve("member.key").toString()));
+        String there = " --timeout 60s --endpoints " + address(node);
+
+        run(0, "put k v --cluster-key " + key + there);
+
+        assertThat(run(0, "get k --cluster-key " + key + " --tls-ca " + shown.resolve("ca.crt") + there))
+                .isEqualToIgnoringNewLines("v");
     }
 
     @Test

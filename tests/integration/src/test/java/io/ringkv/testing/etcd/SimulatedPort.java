@@ -111,7 +111,8 @@ final class SimulatedPort implements AutoCloseable {
                 (method, status) -> outcomes.add(status),
                 metrics,
                 () -> true,
-                () -> FeatureLevel.HIGHEST);
+                () -> FeatureLevel.HIGHEST,
+                false);
         var port = new EtcdConnection.Port("default", true);
         var members = new ClusterMethods(
                 () -> CompletableFuture.completedFuture(ClusterStatus.getDefaultInstance()),
