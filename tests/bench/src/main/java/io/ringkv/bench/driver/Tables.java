@@ -22,10 +22,10 @@ import java.util.stream.Stream;
 final class Tables {
     /** Those of the performance page. Tables that share a store follow each other, so that it warms up only once. */
     static final List<String> PUBLISHED =
-            List.of("etcd tenants day peak transactions clients backup one-core servers start".split(" ", -1));
+            List.of("etcd tenants day peak transactions clients backup one-core servers tls start".split(" ", -1));
 
-    static final List<String> UNPUBLISHED = List.of(
-            "memory shards watches ycsb redis tls keyspace jit jit-one-node jit-one-core compare".split(" ", -1));
+    static final List<String> UNPUBLISHED =
+            List.of("memory shards watches ycsb redis keyspace jit jit-one-node jit-one-core compare".split(" ", -1));
 
     private static final String DEFAULTS =
             "--rounds 3 --window 2 --warm-up 120 --keys 100000 --value-bytes 128 --values compressible --memory off --base-port 30000";
