@@ -64,7 +64,7 @@ final class Tables {
                     case "tenants" -> tenants(table);
                     case "ycsb" -> ycsb(table);
                     case "redis" -> redis(table);
-                    case "tls" -> putsAndGets(table).of(ALONE, RINGKV, TLS);
+                    case "tls" -> putsAndGets(table).of(SIDE_BY_SIDE, RINGKV, TLS);
                     case "start" -> start(table);
                     case "etcd" -> etcd(table);
                     case "keyspace" -> keyspace(table);
