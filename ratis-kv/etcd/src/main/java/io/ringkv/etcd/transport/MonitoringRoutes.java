@@ -18,8 +18,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The health checks and metrics of a port's own keyspace. As in etcd they need no user, so they show no key and no
- * name; only the metrics of a node with a cluster key do. A health check with the token or certificate of another
+ * The health checks and metrics of a port's own keyspace. They show no key and no name. As in etcd they need no user,
+ * except for the metrics of a node with a cluster key. A health check with the token or certificate of another
  * keyspace's user is about that keyspace.
  */
 final class MonitoringRoutes {

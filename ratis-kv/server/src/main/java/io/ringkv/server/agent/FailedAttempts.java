@@ -45,15 +45,19 @@ final class FailedAttempts {
                 .detail(
                         WaitReason.NEW_CLUSTER,
                         String.valueOf(!hasTlsMismatch && sources.keySet().containsAll(asked)))
-                .advice(
-                        hasTlsMismatch
-                                ? "That process belongs to another cluster key or CA, or only one of the two uses TLS. Give this"
-                                        + " one the key of that cluster"
-                                : isNode
-                                        ? "Start a node of the cluster there, or correct --join. A node without --peers, --join or --listen-host"
-                                                + " listens only on 127.0.0.1. Nodes form a new cluster with --peers"
-                                        : "Start the processes there, or correct --join. New managers need ringkv cluster bootstrap")
+                .advice(adviceOnJoining())
                 .build();
+    }
+
+    private String adviceOnJoining() {
+        if (hasTlsMismatch) {
+            return "That process belongs to another cluster key or CA, or only one of the two uses TLS. Give this"
+                    + " one the key of that cluster";
+        }
+        return isNode
+                ? "Start a node of the cluster there, or correct --join. A node without --peers, --join or --listen-host"
+                        + " listens only on 127.0.0.1. Nodes form a new cluster with --peers"
+                : "Start the processes there, or correct --join. New managers need ringkv cluster bootstrap";
     }
 
     void managerFailed(HostPort manager, String cause) {
